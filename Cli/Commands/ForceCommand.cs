@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
-using Cloud.L1.Contracts;
+using Cloud.L1.Bindings;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Commands;
@@ -70,8 +70,7 @@ internal static class ForceCommand
             return session.Rollup.Lacks("forced transactions").Report(session.Terminal);
         }
 
-        UInt256 slots = await session.L1
-            .ReadAsync(session.Rollup.Address, RollupCalls.Query("forcedAfter"), cancellationToken)
+        UInt256 slots = await session.L1.ReadAsync(session.Rollup.Address, RollupAbi.ForcedAfter, cancellationToken)
             .ConfigureAwait(false);
         if (!(await new InboxSender(session).SendAsync(message, cancellationToken).ConfigureAwait(false))
             .TryGet(out QueuedMessage? queued, out Refusal? refusal))

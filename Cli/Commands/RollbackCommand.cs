@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
 using Cloud.Deployment.Folders;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
@@ -165,7 +166,7 @@ internal sealed class RollbackCommand
     {
         (ulong from, ulong fromSlot) = (dispute.First.Number, dispute.First.Record.Slot);
         bool isDone = receipt?.Logs.Select(RollupEvent.Read).OfType<RollupEvent.CheckpointInvalidated>().Any() == true;
-        UInt256 voters = await rollup.L1.ReadAsync(rollup.Address, RollupCalls.Query("rollBackVotes", from), token);
+        UInt256 voters = await rollup.L1.ReadAsync(rollup.Address, RollupAbi.RollBackVotes(from), token);
         int missingVotes = isDone
             ? 0
             : committee.Quorum - Enumerable.Range(0, committee.Size).Count(i => !((voters >> i) & UInt256.One).IsZero);

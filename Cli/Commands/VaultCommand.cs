@@ -5,8 +5,8 @@ using Cloud.Cli.Funds;
 using Cloud.Cli.Governance;
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Inputs;
 using Cloud.Settlement.Vault;
@@ -88,7 +88,7 @@ internal sealed class VaultCommand(Terminal terminal)
         Wallet? wallet = null;
         if (arguments.GetValue(_collect))
         {
-            if (!(await rollup.L1.ReadAsync(rollup.Address, RollupCalls.Query("unbackedEther"), token)).IsZero)
+            if (!(await rollup.L1.ReadAsync(rollup.Address, RollupAbi.UnbackedEther, token)).IsZero)
             {
                 return new Refusal(
                     "block 0 of this rollup has ether that nothing backs, so its fees would be paid from deposits",

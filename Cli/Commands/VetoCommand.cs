@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -37,7 +38,7 @@ internal static class VetoCommand
     public static Command CreateLift(Terminal terminal) => WithAction(
         terminal,
         new Command("lift", "Takes this prover's veto back. If it runs and still refutes the proof, it vetoes again."),
-        _ => ((_, _, _) => Task.FromResult(ProofCalls.LiftVeto()), "lifted its veto"));
+        _ => ((_, _, _) => Task.FromResult(RollupAbi.LiftVeto), "lifted its veto"));
 
     /// <summary>Where there is no such proof, the contract says so.</summary>
     private static async Task<Bytes> DraftVetoAsync(

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -71,9 +72,16 @@ internal sealed class Chain
     public async Task<L1Block> HeadAsync(CancellationToken cancellationToken) =>
         await AskAsync(Client.GetHeadAsync(cancellationToken)).ConfigureAwait(false);
 
-    /// <summary>The word that a view function returns; zero where the call fails or there is no contract.</summary>
-    public async Task<UInt256> ReadAsync(Address contract, Bytes data, CancellationToken cancellationToken) =>
-        (await SimulateAsync(new L1Call(contract, data), cancellationToken).ConfigureAwait(false)).Word ?? default;
+    /// <summary>What a view returns; zeros where the call fails or there is no contract.</summary>
+    public async Task<T> ReadAsync<T>(Address contract, ContractView<T> view, CancellationToken token)
+        where T : struct => await TryReadAsync(contract, view, token).ConfigureAwait(false) ?? default;
+
+    /// <summary>What a view returns; null where the call fails or its answer is malformed.</summary>
+    public async Task<T?> TryReadAsync<T>(Address contract, ContractView<T> view, CancellationToken token)
+        where T : struct =>
+        await SimulateAsync(new L1Call(contract, view.Data), token).ConfigureAwait(false) is { Failure: null } answer
+            ? view.Read(answer.Output)
+            : null;
 
     /// <summary>Runs a call on the latest state.</summary>
     public Task<Simulation> SimulateAsync(L1Call call, CancellationToken cancellationToken) =>

@@ -1,8 +1,8 @@
 using System.Globalization;
 using Cloud.Cli.CommandLine;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Funds;
@@ -17,9 +17,9 @@ internal static class ChainEnding
     /// <returns>A refusal where the chain goes on.</returns>
     public static async Task<Refusal?> EndAsync(BridgeSession session, bool isPatient, CancellationToken token)
     {
-        L1Call close = new(session.Rollup.Address, RollupCalls.Close(), session.Account);
+        L1Call close = new(session.Rollup.Address, RollupAbi.Close, session.Account);
         if (await ObjectionAsync() is { Name: "NotAnnounced" }
-            && await SendAsync("the announcement of the chain's end", RollupCalls.AnnounceClose()) is { } failed
+            && await SendAsync("the announcement of the chain's end", RollupAbi.AnnounceClose) is { } failed
 
             // Another user's announcement may have come first.
             && await ObjectionAsync() is { Name: "NotAnnounced" })

@@ -1,4 +1,5 @@
 using Cloud.Bridge.Tokens;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
@@ -54,8 +55,8 @@ internal static class CollectRun
     /// <summary>The bridge's calldata, and what it pays: zero where nothing is owed.</summary>
     public static async Task<(Bytes Call, UInt256 Amount)> PlanAsync(
         BridgeSession session, Address token, Address to, CancellationToken cancellationToken) => (
-        OwedPayments.Collect(token, to),
+        L1StandardBridgeAbi.Collect(token, to),
         await session.L1
-            .ReadAsync(session.Rollup.Bridge.OnL1, OwedPayments.Query(token, session.Account), cancellationToken)
+            .ReadAsync(session.Rollup.Bridge.OnL1, L1StandardBridgeAbi.Owed(token, session.Account), cancellationToken)
             .ConfigureAwait(false));
 }

@@ -1,6 +1,6 @@
 using Cloud.Bridge.Tokens;
 using Cloud.Cli.CommandLine;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
@@ -47,7 +47,7 @@ internal sealed class DepositTokensRun(BridgeSession session, Address portal, bo
             + $"as L2 token {pair.OnL2}, in L1 transaction {queued.Receipt.TransactionHash}");
         Arrival arrival =
             await Arrival.FollowAsync(session, queued.Transaction, followFor, cancellationToken).ConfigureAwait(false);
-        Hash256 returned = ContractArtifact.L2StandardBridge.Topic("DepositReturned");
+        Hash256 returned = L2StandardBridgeAbi.DepositReturnedTopic;
         if (arrival.Receipt is { } receipt
             && receipt.Logs.Any(log => log.Address == _guide.Bridge.OnL2 && log.Topics.Contains(returned)))
         {

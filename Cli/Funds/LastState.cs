@@ -3,8 +3,7 @@ using Cloud.Deployment.Folders;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.L1.Abi;
-using Cloud.L1.Client;
-using Cloud.L1.Contracts;
+using Cloud.L1.Bindings;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
@@ -34,17 +33,13 @@ internal sealed class LastState(ulong number, Hash256 hash, IBlobSource blobs) :
     public static async Task<LastState> FindAsync(
         RollupOnL1 rollup, IBlobSource blobs, CancellationToken cancellationToken)
     {
-        const int Word = Hash256.Length;
-        Bytes ended = await AskAsync(RollupCalls.Query("ended"), 2 * Word).ConfigureAwait(false);
-        ulong number = new AbiReader(ended.Span[Word..]).UInt64();
-        Bytes hash = await AskAsync(RollupCalls.Query("provenHash", number), Word).ConfigureAwait(false);
-        return new LastState(number, new Hash256(hash.Span), blobs);
+        ulong number = (await AskAsync(RollupAbi.Ended).ConfigureAwait(false)).Number;
+        return new LastState(number, await AskAsync(RollupAbi.ProvenHash(number)).ConfigureAwait(false), blobs);
 
-        async Task<Bytes> AskAsync(Bytes call, int length) =>
-            await rollup.L1.SimulateAsync(new L1Call(rollup.Address, call), cancellationToken).ConfigureAwait(false)
-                is { Failure: null } answer && answer.Output.Length == length
-                ? answer.Output
-                : throw rollup.L1.Unanswered(
+        async Task<T> AskAsync<T>(ContractView<T> view)
+            where T : struct =>
+            await rollup.L1.TryReadAsync(rollup.Address, view, cancellationToken).ConfigureAwait(false)
+                ?? throw rollup.L1.Unanswered(
                     new L1Failure.BadReply(rollup.L1.Rpc.Endpoint, "eth_call", "the rollup names no last checkpoint"));
     }
 

@@ -4,6 +4,7 @@ using Cloud.Bridge.Withdrawals;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
 using Cloud.Execution.Processing;
+using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
@@ -77,7 +78,7 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
 
     /// <summary>Refuses where the chain has ended: it takes no deposit, and no new withdrawal can be proven.</summary>
     public async Task<Refusal?> CheckRunsAsync(CancellationToken cancellationToken) =>
-        (await L1.ReadAsync(Address, RollupCalls.Query("ended"), cancellationToken).ConfigureAwait(false)).IsZero
+        !(await L1.ReadAsync(Address, RollupAbi.Ended, cancellationToken).ConfigureAwait(false)).IsEnded
             ? null
             : new Refusal(
                 "the chain has ended on L1",
@@ -116,7 +117,7 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
         }
 
         bool isBacked = Deployed.Contract.CommitsToGenesis
-            ? (await L1.ReadAsync(Address, RollupCalls.Query("unbackedEther"), cancellationToken)
+            ? (await L1.ReadAsync(Address, RollupAbi.UnbackedEther, cancellationToken)
                 .ConfigureAwait(false)).IsZero
             : GenesisAccounts.All(static account => account.Balance.IsZero);
         return isBacked ? null : new Refusal(

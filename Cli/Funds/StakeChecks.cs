@@ -1,4 +1,4 @@
-using Cloud.L1.Contracts;
+using Cloud.L1.Bindings;
 using Cloud.L1.Keys;
 using Cloud.Protocol.Primitives;
 
@@ -16,7 +16,7 @@ internal static class StakeChecks
     public static async Task<Refusal?> CheckAsync(
         RollupOnL1 rollup, IL1Signer payer, Address? withdrawer, TimeProvider time, CancellationToken cancellationToken)
     {
-        UInt256 stake = await rollup.L1.ReadAsync(rollup.Address, RollupCalls.Query("requiredStake"), cancellationToken)
+        UInt256 stake = await rollup.L1.ReadAsync(rollup.Address, RollupAbi.RequiredStake, cancellationToken)
             .ConfigureAwait(false);
         if ((await rollup.CheckRunsAsync(cancellationToken).ConfigureAwait(false)
             ?? await new Wallet(rollup.L1, payer, time).CheckFundsAsync("the stake", stake, cancellationToken)

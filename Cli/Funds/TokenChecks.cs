@@ -1,4 +1,5 @@
 using Cloud.Bridge.Tokens;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
 
@@ -18,12 +19,13 @@ internal sealed class TokenChecks(BridgeSession session, TokenBridge bridge, Bri
     public async Task<L1Call[]> ListApprovalsAsync(CancellationToken cancellationToken)
     {
         UInt256 allowed = await session.L1
-            .ReadAsync(pair.OnL1, TokenCalls.Allowance(session.Account, bridge.OnL1), cancellationToken)
+            .ReadAsync(pair.OnL1, BridgedTokenAbi.Allowance(session.Account, bridge.OnL1), cancellationToken)
             .ConfigureAwait(false);
 
         // Some tokens change an allowance only from or to zero.
         UInt256[] amounts = allowed >= units ? [] : allowed.IsZero ? [units] : [UInt256.Zero, units];
-        return [.. amounts.Select(sum => new L1Call(pair.OnL1, TokenCalls.Approve(bridge.OnL1, sum), session.Account))];
+        return [.. amounts.Select(sum =>
+            new L1Call(pair.OnL1, BridgedTokenAbi.Approve(bridge.OnL1, sum), session.Account))];
     }
 
     /// <summary>Checks a deposit.</summary>
@@ -61,7 +63,7 @@ internal sealed class TokenChecks(BridgeSession session, TokenBridge bridge, Bri
             return 0UL;
         }
 
-        L1Call payment = new(pair.OnL1, TokenCalls.Transfer(to, units), bridge.OnL1);
+        L1Call payment = new(pair.OnL1, BridgedTokenAbi.Transfer(to, units), bridge.OnL1);
         ulong gas = 0;
         string? failure = (await l1.SimulateAsync(payment, cancellationToken).ConfigureAwait(false)).TokenFailure;
         if (failure is null)
@@ -85,7 +87,7 @@ internal sealed class TokenChecks(BridgeSession session, TokenBridge bridge, Bri
     private async Task<Refusal?> CheckBalanceAsync(Chain chain, Address token, CancellationToken cancellationToken)
     {
         UInt256 balance =
-            await chain.ReadAsync(token, TokenCalls.BalanceOf(session.Account), cancellationToken)
+            await chain.ReadAsync(token, BridgedTokenAbi.BalanceOf(session.Account), cancellationToken)
                 .ConfigureAwait(false);
         return balance >= units ? null : new Refusal(
             $"{session.Account} has {TokenAmount.Text(balance, pair)} on {chain.Name}, "
@@ -99,8 +101,9 @@ internal sealed class TokenChecks(BridgeSession session, TokenBridge bridge, Bri
     private async Task<Refusal?> SimulateLockAsync(CancellationToken cancellationToken)
     {
         L1Call[] approvals = await ListApprovalsAsync(cancellationToken).ConfigureAwait(false);
-        L1Call balance = new(pair.OnL1, TokenCalls.BalanceOf(bridge.OnL1), session.Account);
-        L1Call transfer = new(pair.OnL1, TokenCalls.TransferFrom(session.Account, bridge.OnL1, units), bridge.OnL1);
+        L1Call balance = new(pair.OnL1, BridgedTokenAbi.BalanceOf(bridge.OnL1).Data, session.Account);
+        L1Call transfer =
+            new(pair.OnL1, BridgedTokenAbi.TransferFrom(session.Account, bridge.OnL1, units), bridge.OnL1);
         if (await session.L1.SimulateSequenceAsync([balance, .. approvals, transfer, balance], cancellationToken)
             .ConfigureAwait(false) is not [{ Word: { } before }, .. var steps, { Word: { } after }])
         {

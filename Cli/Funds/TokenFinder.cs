@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Bridge.Tokens;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
@@ -46,10 +46,10 @@ internal static class TokenFinder
             {
                 (UInt256, UInt256) rank = (
                     holder is { } account
-                        ? await l2.ReadAsync(side, TokenCalls.BalanceOf(account), cancellationToken)
+                        ? await l2.ReadAsync(side, BridgedTokenAbi.BalanceOf(account), cancellationToken)
                             .ConfigureAwait(false)
                         : default,
-                    await l1.ReadAsync(guide.Bridge.OnL1, TokenCalls.Locked(token, side), cancellationToken)
+                    await l1.ReadAsync(guide.Bridge.OnL1, L1StandardBridgeAbi.Deposits(token, side), cancellationToken)
                         .ConfigureAwait(false));
                 best = rank.CompareTo(best.Rank) > 0 ? (pair, rank) : best;
             }
@@ -83,10 +83,10 @@ internal static class TokenFinder
         RollupOnL1 rollup, TokenBridge bridge, BridgedPair present, CancellationToken cancellationToken)
     {
         Chain l1 = rollup.L1;
-        UInt256 held = await l1.ReadAsync(present.OnL1, TokenCalls.BalanceOf(bridge.OnL1), cancellationToken)
+        UInt256 held = await l1.ReadAsync(present.OnL1, BridgedTokenAbi.BalanceOf(bridge.OnL1), cancellationToken)
             .ConfigureAwait(false);
         UInt256 locked =
-            await l1.ReadAsync(bridge.OnL1, TokenCalls.Locked(present.OnL1, present.OnL2), cancellationToken)
+            await l1.ReadAsync(bridge.OnL1, L1StandardBridgeAbi.Deposits(present.OnL1, present.OnL2), cancellationToken)
                 .ConfigureAwait(false);
         if (held == locked)
         {
@@ -98,7 +98,7 @@ internal static class TokenFinder
         ImmutableArray<L1Log> logs =
             await l1.Client.GetLogsAsync(new LogFilter(bridge.OnL1, first, last), cancellationToken)
                 .ConfigureAwait(false);
-        Hash256 deposit = ContractArtifact.L1StandardBridge.Topic("ERC20BridgeInitiated");
+        Hash256 deposit = L1StandardBridgeAbi.ERC20BridgeInitiatedTopic;
         IEnumerable<Address> deposited = logs
             .Where(log => log.Topics.Length == 4 && log.Topics[0] == deposit
                 && AddressIn(log.Topics[1]) == present.OnL1)

@@ -1,3 +1,4 @@
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -17,8 +18,8 @@ internal static class UnseenDeposits
         RollupOnL1 rollup, ulong consumed, ulong firstBlock, CancellationToken cancellationToken)
     {
         Chain l1 = rollup.L1;
-        ulong count = (ulong)await l1.ReadAsync(rollup.Address, RollupCalls.Query("depositCount"), cancellationToken)
-            .ConfigureAwait(false);
+        ulong count =
+            await l1.ReadAsync(rollup.Address, RollupAbi.DepositCount, cancellationToken).ConfigureAwait(false);
         ulong end = (await l1.HeadAsync(cancellationToken).ConfigureAwait(false)).Number + 1;
         List<InboxMessage> found = [];
         for (ulong span = 1024; consumed + (ulong)found.Count < count; span *= 2)

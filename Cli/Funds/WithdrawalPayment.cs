@@ -3,6 +3,7 @@ using Cloud.Bridge.Tokens;
 using Cloud.Bridge.Withdrawals;
 using Cloud.Cli.CommandLine;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
@@ -56,7 +57,7 @@ internal sealed class WithdrawalPayment(BridgeSession session, Address portal, W
 
         IsMined = true;
         TokenBridge bridge = session.Rollup.Bridge;
-        Hash256 deferred = ContractArtifact.L1StandardBridge.Topic("PaymentDeferred");
+        Hash256 deferred = L1StandardBridgeAbi.PaymentDeferredTopic;
         return receipt.Logs.Any(log => log.Address == bridge.OnL1 && log.Topics.Contains(deferred))
             ? Owed(bridge.PaymentOf(withdrawal))
             : null;
@@ -68,14 +69,14 @@ internal sealed class WithdrawalPayment(BridgeSession session, Address portal, W
     {
         TokenBridge bridge = session.Rollup.Bridge;
         BridgePayment payment = bridge.PaymentOf(withdrawal);
-        Bytes owed = OwedPayments.Query(payment.Token, payment.To);
+        ContractView<UInt256> owed = L1StandardBridgeAbi.Owed(payment.Token, payment.To);
         if (withdrawal.Sender != bridge.OnL2
             || (await session.L1.ReadAsync(bridge.OnL1, owed, cancellationToken).ConfigureAwait(false)).IsZero)
         {
             return null;
         }
 
-        L1Call retry = new(bridge.OnL1, OwedPayments.Retry(payment.Token, payment.To));
+        L1Call retry = new(bridge.OnL1, L1StandardBridgeAbi.CollectFor(payment.Token, payment.To));
         return (await session.On(session.L1).SendAsync(Purpose, retry, Owed(payment).Remedy, cancellationToken)
             .ConfigureAwait(false)).TryGet(out _, out Refusal? refusal)
                 ? null

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Bridge.Tokens;
 using Cloud.Bridge.Withdrawals;
 using Cloud.Execution.State;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
 
@@ -48,8 +48,8 @@ internal sealed record WithdrawalsInFlight(IReadOnlyList<Withdrawal> Found, ulon
             Chain l1 = session.L1;
             ImmutableArray<L1Log> logs =
                 await l1.Client.GetLogsAsync(portal, cancellationToken).ConfigureAwait(false);
-            known.UnionWith(Named(logs, "WithdrawalFinalized").Select(log => log.Topics[1]));
-            foreach (L1Log log in Named(logs, "WithdrawalProven"))
+            known.UnionWith(Named(logs, PortalAbi.WithdrawalFinalizedTopic).Select(log => log.Topics[1]));
+            foreach (L1Log log in Named(logs, PortalAbi.WithdrawalProvenTopic))
             {
                 if (known.Contains(log.Topics[1]) || !IsInState(log.Topics[1]))
                 {
@@ -79,6 +79,6 @@ internal sealed record WithdrawalsInFlight(IReadOnlyList<Withdrawal> Found, ulon
     public static AccountProof? Prove(StateLayer state, Hash256 withdrawal) => state.TryProve(
         Withdrawal.MessagePasser, [UInt256.FromBigEndian(PassedMessages.SlotOf(withdrawal).ToArray())]);
 
-    private static IEnumerable<L1Log> Named(ImmutableArray<L1Log> logs, string name) =>
-        logs.Where(log => log.Topics.Length > 1 && log.Topics[0] == ContractArtifact.Portal.Topic(name));
+    private static IEnumerable<L1Log> Named(ImmutableArray<L1Log> logs, Hash256 topic) =>
+        logs.Where(log => log.Topics.Length > 1 && log.Topics[0] == topic);
 }

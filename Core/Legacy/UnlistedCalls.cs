@@ -3,6 +3,7 @@ using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
+using Cloud.Legacy.Bindings;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Legacy;
@@ -18,15 +19,15 @@ internal sealed class UnlistedCalls(IL1Client client, Address rollup, BlockTag a
     {
         LogFilter range = new(rollup, suspects[0].Number, suspects[^1].Number);
         ImmutableArray<L1Log> logs = await client
-            .GetOthersLogsAsync(range, Version2.Rollup.Topic("CheckpointCalled"), token).ConfigureAwait(false);
+            .GetOthersLogsAsync(range, Rollup2Abi.CheckpointCalledTopic, token).ConfigureAwait(false);
         foreach (RollupEvent.CheckpointCalled call in logs.Select(RollupEvent.Read)
             .OfType<RollupEvent.CheckpointCalled>().Where(call => !isKnown(call.PayloadHash)).Take(MostProbes))
         {
             // An older call may be forgotten here, or be from before the log's origin, and anybody can replay it.
             if (await IsOpenInAsync(call, call.FirstSlot).ConfigureAwait(false)
                 && !await IsOpenInAsync(call, call.FirstSlot - 1).ConfigureAwait(false)
-                && await NumberAsync("genesisTime").ConfigureAwait(false)
-                    + (call.FirstSlot * await NumberAsync("slotDuration").ConfigureAwait(false))
+                && await NumberAsync(Rollup2Abi.GenesisTime).ConfigureAwait(false)
+                    + (call.FirstSlot * await NumberAsync(Rollup2Abi.SlotDuration).ConfigureAwait(false))
                     > suspects[0].Timestamp)
             {
                 return call.PayloadHash;
@@ -40,20 +41,11 @@ internal sealed class UnlistedCalls(IL1Client client, Address rollup, BlockTag a
     private async Task<bool> IsOpenInAsync(RollupEvent.CheckpointCalled call, ulong slot)
     {
         // A slashing without a proposer always reverts, and with this error only outside of a call's window.
-        AbiTuple probe = new AbiTuple().Add(call.PayloadHash).Add(default(Address)).Add(slot)
-            .Add(default(Hash256)).Add(0UL).AddBytes([]);
-        return await CallAsync("slashWithholding", probe).ConfigureAwait(false) is CallOutcome.Reverted reverted
+        L1Call probe = new(
+            rollup, Rollup2Abi.SlashWithholding(call.PayloadHash, default, slot, default, default, default));
+        return await client.CallAsync(probe, at, token).ConfigureAwait(false) is CallOutcome.Reverted reverted
             && Version2.Rollup.Explain(reverted.Data) is { Name: not "NotWithheld" };
     }
 
-    private async Task<ulong?> NumberAsync(string view)
-    {
-        CallOutcome outcome = await CallAsync(view, new AbiTuple()).ConfigureAwait(false);
-        AbiReader reader = new(outcome is CallOutcome.Returned returned ? returned.Data.Span : []);
-        ulong number = reader.UInt64();
-        return reader.Failed ? null : number;
-    }
-
-    private Task<CallOutcome> CallAsync(string function, AbiTuple arguments) =>
-        client.CallAsync(new L1Call(rollup, arguments.EncodeCall(Version2.Rollup.Selector(function).Span)), at, token);
+    private Task<ulong?> NumberAsync(ContractView<ulong> view) => client.ViewAsync(rollup, view, at, token);
 }

@@ -2,6 +2,7 @@ using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
+using Cloud.Legacy.Bindings;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Slashing;
@@ -49,6 +50,6 @@ internal record Version2(ulong Version = 2) : Version3(Version)
     /// <summary>A proof needs no attestations.</summary>
     internal static Bytes SubmitProof(
         ulong number, CheckpointRecord last, CheckpointRecord? next, ReadOnlySpan<byte> proof) =>
-        new AbiTuple().Add(number).Add(last.Encode()).Add((next ?? CheckpointRecord.Genesis(default)).Encode())
-            .AddBytes(proof).EncodeCall(Rollup.Selector("submitProof").Span);
+        Rollup2Abi.SubmitProof(
+            number, last.ToAbi(), (next ?? CheckpointRecord.Genesis(default)).ToAbi(), Bytes.CopyOf(proof));
 }

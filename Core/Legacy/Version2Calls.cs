@@ -1,5 +1,5 @@
-using Cloud.L1.Abi;
 using Cloud.L1.Contracts;
+using Cloud.Legacy.Bindings;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -17,17 +17,21 @@ internal sealed class Version2Calls(RollupClock clock) : WithholdingCalls(clock)
     /// <summary>The calldata that calls for a locked checkpoint.</summary>
     internal static Bytes CallForCheckpoint(
         Hash256 parentBlobsHash, ReadOnlySpan<byte> header, ulong depositCount, CheckpointLock locked) =>
-        new AbiTuple().Add(parentBlobsHash).AddBytes(RollupCalls.DataOfCall(header, depositCount, locked.Committee))
-            .Add(locked.Encode()).EncodeCall(Version2.Rollup.Selector("callForCheckpoint").Span);
+        Rollup2Abi.CallForCheckpoint(
+            parentBlobsHash, RollupCalls.DataOfCall(header, depositCount, locked.Committee), locked.ToAbi());
 
     /// <summary>The calldata that slashes the proposer of a slot in which a called checkpoint had to come.</summary>
     internal static Bytes SlashWithholding(Hash256 checkpoint, ulong slot, Committee committee)
     {
         // Seed and size stand in front of the path.
         byte[] proof = new CommitteeTree(committee).ProposerProof(slot);
-        return new AbiTuple().Add(checkpoint).Add(committee.ProposerAt(slot)).Add(slot).Add(committee.Seed)
-            .Add((ulong)committee.Members.Length).AddBytes(proof.AsSpan(Hash256.Length + 1))
-            .EncodeCall(Version2.Rollup.Selector("slashWithholding").Span);
+        return Rollup2Abi.SlashWithholding(
+            checkpoint,
+            committee.ProposerAt(slot),
+            slot,
+            committee.Seed,
+            (ulong)committee.Members.Length,
+            proof[(Hash256.Length + 1)..]);
     }
 
     /// <summary>An unanswered call slashes the proposers of its window.</summary>

@@ -1,5 +1,6 @@
 using Cloud.L1.Abi;
 using Cloud.L1.Contracts;
+using Cloud.Legacy.Bindings;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Slashing;
@@ -24,8 +25,7 @@ internal record Version3(ulong Version = 3) : NewestContract(Version), IOwnCalls
 
     public override bool Judges(Evidence evidence) => evidence is Evidence.Equivocation;
 
-    public override Bytes Veto(ulong number, Hash256 checkpoint) =>
-        new AbiTuple().Add(number).EncodeCall(Artifact(nameof(ContractArtifact.Rollup)).Selector("veto").Span);
+    public override Bytes Veto(ulong number, Hash256 checkpoint) => Rollup3Abi.Veto(number);
 
     public override ulong SlackOf(ulong spare) => spare / 2;
 

@@ -1,5 +1,6 @@
 using Cloud.Deployment.Validators;
 using Cloud.Gateway.Status;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -50,8 +51,8 @@ internal sealed class ValidatorReader(
             Text = failure is null ? duties.Describe() : validator.Describe(),
             MustSign = failure is null ? duties.MustSign : null,
             SignsUntil = duties.End,
-            ExitCall = isActive ? new(rollup, RollupCalls.RequestExit(validator.Address)) : null,
-            WithdrawCall = hasLeft ? new(rollup, RollupCalls.WithdrawStake(validator.Address)) : null,
+            ExitCall = isActive ? new(rollup, RollupAbi.RequestExit(validator.Address)) : null,
+            WithdrawCall = hasLeft ? new(rollup, RollupAbi.WithdrawStake(validator.Address)) : null,
             CanSend = canSend,
             Warnings = failure is not null ? [$"It is not known whether it must still sign: {failure.Message}"]
                 : isActive ? await WarnOfExitAsync(token)
@@ -64,8 +65,8 @@ internal sealed class ValidatorReader(
     {
         try
         {
-            return await ContractWord.ReadAsync(l1, rollup, RollupCalls.Query("requiredStake"), token) is { } stake
-            ? new { StakeWei = UInt256.FromBigEndian(stake.ToArray()) }
+            return await l1.ViewAsync(rollup, RollupAbi.RequiredStake, token) is { } stake
+                ? new { StakeWei = stake }
                 : Problems.NotReady("The stake is not known: the contract does not name it.");
         }
         catch (L1Exception exception)

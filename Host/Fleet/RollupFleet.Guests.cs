@@ -3,8 +3,7 @@ using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Provisioning;
 using Cloud.Gateway.Webhooks;
-using Cloud.L1.Abi;
-using Cloud.L1.Contracts;
+using Cloud.L1.Bindings;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Inputs;
@@ -129,8 +128,7 @@ internal sealed partial class RollupFleet
         }
 
         PinnedViews views = new(FreshL1, deployment.Genesis.Rollup, BlockTag.Latest, token);
-        Bytes word = await views.CallAsync(RollupCalls.Query("requiredStake")).ConfigureAwait(false);
-        UInt256 stake = new AbiReader(word.Span).UInt256();
+        UInt256 stake = await views.ReadAsync(RollupAbi.RequiredStake).ConfigureAwait(false);
         RollupPlan usual = _options.Rollup.Plan;
         DeploymentQuote prices = await QuoteAsync(usual, draft.Folder, token).ConfigureAwait(false);
         DeploymentQuote quote = new(prices.Fork, prices.GasPrice, [StakeOrder.CostOf(stake)]);

@@ -1,6 +1,7 @@
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Provisioning;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -70,8 +71,8 @@ internal sealed record StakeOrder(Address Withdrawer, UInt256 Stake, CreationBud
     internal async Task<FleetChange.Refused?> CheckAsync(
         IL1Client l1, L1Request registration, Address payer, CancellationToken token)
     {
-        if (await CallAsync(new(registration.To!.Value, RollupCalls.Query("ended"))).ConfigureAwait(false)
-            is CallOutcome.Returned ended && new AbiReader(ended.Data.Span).Boolean())
+        if (await l1.ViewAsync(registration.To!.Value, RollupAbi.Ended, token)
+            .ConfigureAwait(false) is { IsEnded: true })
         {
             return new("The rollup has ended on L1.", "It needs no validator.");
         }

@@ -1,14 +1,13 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Costs;
 using Cloud.Settlement.Rollups;
-using Cloud.Settlement.Vault;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Health;
 using Cloud.Tenants;
@@ -103,10 +102,8 @@ internal sealed class BookingRounds
         foreach (Address key in keys)
         {
             // An empty answer reads as zeros: the treasury is younger than the block, or too old to repay anybody.
-            Bytes answer = await views.TryCallAsync(new L1Call(treasury, RepaymentCalls.Repaid([key])));
-            AbiReader reader = new(answer.Span);
-            (decimal own, decimal all) = (BookedValues.WeiOf(reader.UInt256()), BookedValues.WeiOf(reader.UInt256()));
-            totals = new(all, totals.ToKeys.Add(key.ToString(), own));
+            (UInt256 own, UInt256 all) = await views.TryReadAsync(treasury, TreasuryAbi.Repaid([key])) ?? default;
+            totals = new(BookedValues.WeiOf(all), totals.ToKeys.Add(key.ToString(), BookedValues.WeiOf(own)));
         }
 
         return totals;

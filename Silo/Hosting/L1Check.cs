@@ -1,7 +1,7 @@
 using Cloud.Deployment.Folders;
 using Cloud.Duties;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
@@ -40,10 +40,9 @@ internal sealed class L1Check(IL1Client client)
     {
         const string What = "L1 does not give the rollup's deadline of forced inclusion";
         const string Remedy = "Check the L1 node, then start again.";
-        Task<Hash256?> read = ContractWord.ReadAsync(client, rollup, RollupCalls.Query("forcedAfter"), default);
-        return await AskAsync(read, What, Remedy).ConfigureAwait(false) is { } word
-            ? (ulong)UInt256.FromBigEndian(Hash256.AsSpan(in word))
-            : throw new RollupStartException($"{What}: the call reverts", Remedy);
+        Task<ulong?> read = client.ViewAsync(rollup, RollupAbi.ForcedAfter, CancellationToken.None);
+        return await AskAsync(read, What, Remedy).ConfigureAwait(false)
+            ?? throw new RollupStartException($"{What}: the call reverts", Remedy);
     }
 
     /// <summary>Whether the node can start from a snapshot, which needs no L1 block as old as the deployment.</summary>

@@ -43,8 +43,9 @@ internal sealed class HostedValidators(
     internal TimeSpan RepeatWindow { get; init; }
 
     /// <inheritdoc/>
-    public Task<RegisteredValidator> FindAsync(Address validator, CancellationToken cancellationToken =
-        default) => registry.FindAsync(validator, cancellationToken);
+    public Task<RegisteredValidator> FindAsync(
+        Address validator, CancellationToken cancellationToken = default) =>
+        registry.FindAsync(validator, cancellationToken);
 
     /// <inheritdoc/>
     public Task<HostedOutcome> RegisterAsync(HostedRegistration registration, CancellationToken cancellationToken = default) => InTurnAsync(

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Cloud.Cli.Funds;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.Protocol.Primitives;
 using User = Cloud.Cli.Tests.BridgeFixture.User;
 
@@ -193,6 +194,6 @@ public sealed class CheckedTransferTests(BridgeFixture bridge) : IClassFixture<B
         Assert.Equal("0", (await user.JsonAsync($"withdraw --collect --token {token}")).Text("units"));
         await user.JsonAsync($"withdraw --amount 2 --token {onL2}");
         await user.JsonAsync($"withdraw --amount 3 --token {token}");
-        Assert.Equal(UInt256.One, await bridge.L2.ReadAsync(onL2, TokenCalls.BalanceOf(user.Address), Cancel));
+        Assert.Equal(UInt256.One, await bridge.L2.ReadAsync(onL2, BridgedTokenAbi.BalanceOf(user.Address), Cancel));
     }
 }

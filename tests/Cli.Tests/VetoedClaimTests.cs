@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Cloud.Cli.Funds;
 using Cloud.Deployment.Folders;
+using Cloud.Harness;
 using Cloud.L1.Client;
-using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.Protocol.Primitives;
@@ -51,7 +51,7 @@ public sealed class VetoedClaimTests : IDisposable
         await RunAsync("deposit 3");
         ulong good = await RunChainAsync(provider, limit.Token);
         IL1Signer prover = RollupKeys.LoadOrCreate(Path.Combine(_folder, RollupKeys.FileName), 1).Prover;
-        L1Call veto = new(Address.Parse(deployed.Text("rollup")!), RollupCalls.Query("veto", good + 1));
+        L1Call veto = new(Address.Parse(deployed.Text("rollup")!), ByName.Rollup("veto", good + 1));
         Checked<L1Receipt> vetoed = await new Wallet(Chain.L1(l1.Rpc), prover, TimeProvider.System)
             .SendAsync("the veto", veto, "", limit.Token);
         Assert.True(vetoed.TryGet(out _, out Refusal? refusal), refusal?.Cause);

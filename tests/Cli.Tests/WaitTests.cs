@@ -5,6 +5,7 @@ using Cloud.Bridge.Withdrawals;
 using Cloud.Cli.Funds;
 using Cloud.Deployment.Genesis;
 using Cloud.Execution.Processing;
+using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -68,7 +69,7 @@ public sealed class WaitTests : IAsyncLifetime, IJsonRpc
             string output = $"{ContractArtifact.Portal.Selector("getL2OutputIndexAfter")}";
             return data.StartsWith(output, StringComparison.Ordinal)
                 ? throw new L1Exception(new L1Failure.Refused(Endpoint, method, 3, "reverted", default))
-                : Answer(_hasEnded && data == $"{RollupCalls.Query("ended")}" ? $"0x{1:x64}" : Zeros);
+                : Answer(_hasEnded && data == $"{ByName.Rollup("ended")}" ? $"0x{1:x64}{0:x64}" : Zeros);
         }
 
         if (_mines && method == "eth_getBlockByNumber" && $"{parameters[0]}" == "latest")

@@ -10,6 +10,7 @@ using Cloud.Deployment.Validators;
 using Cloud.Harness;
 using Cloud.Host.Tests.Fleet;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -21,7 +22,6 @@ using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Proving;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
 using Cloud.Testing;
@@ -62,8 +62,8 @@ public sealed class SafeRollupTests : IAsyncLifetime
         IL1Signer[] taken = [SignerOf(Payer), keys.Publisher, keys.Keeper, keys.Prover, .. keys.Signers];
         (CheckpointRecord posted, Committee committee, BlobAttestations quorum) = await PostFalseStateAsync(keys);
         Bytes proof = RollupCalls.SubmitProof(1, posted, null, [], committee, quorum);
-        Bytes approval = ProofCalls.Approve(new Hash256(Assert.IsType<CallOutcome.Returned>(
-            await CallAsync(new(Rollup, RollupCalls.Query("proofStatement", 1)))).Data.Span));
+        Bytes approval = AttestedVerifierAbi.Approve(new Hash256(Assert.IsType<CallOutcome.Returned>(
+            await CallAsync(new(Rollup, ByName.Rollup("proofStatement", 1)))).Data.Span));
         GovernanceState state = await ReadGovernanceAsync();
         L1Call change = state.Calls.Encode(new GovernedChange.SetVerifier(state.Standby));
 
@@ -227,7 +227,7 @@ public sealed class SafeRollupTests : IAsyncLifetime
             ((ulong)Deployment.Genesis.Timing.Genesis.ToUnixTimeSeconds(), Deployment.Genesis.Chain.ChainId);
         ulong slots = (ulong)Deployment.Genesis.Committee.SlotsPerEpoch;
         await GoToAsync(start + (10 * slots * 6));
-        RollupEvent.CommitteeDrawn drawn = (await SendAsync(keys.Keeper, new(Rollup, RollupCalls.SetUpEpoch())))
+        RollupEvent.CommitteeDrawn drawn = (await SendAsync(keys.Keeper, new(Rollup, RollupAbi.SetUpEpoch)))
             .Logs.Select(RollupEvent.Read).OfType<RollupEvent.CommitteeDrawn>().Last();
         Committee committee =
             Assert.IsType<CommitteeResult.Formed>(Committee.Of(drawn.Epoch, drawn.Members, drawn.Seed)).Committee;

@@ -1,4 +1,5 @@
 using Cloud.Deployment.Folders;
+using Cloud.Harness;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -174,7 +175,7 @@ public sealed class L1OutageTests : IAsyncLifetime
     /// <summary>Number of the contract's newest checkpoint.</summary>
     private async Task<ulong> PostedAsync()
     {
-        L1Call call = new(_cloud.Deployment.Genesis.Rollup, RollupCalls.Query("tips"));
+        L1Call call = new(_cloud.Deployment.Genesis.Rollup, ByName.Rollup("tips"));
         CallOutcome outcome = await L1.Client.CallAsync(call, BlockTag.Latest, Cancel);
         return RollupTips.Read(Assert.IsType<CallOutcome.Returned>(outcome).Data)!.PendingNumber;
     }

@@ -2,8 +2,8 @@ using System.Collections.Immutable;
 using System.Threading.Channels;
 using Cloud.Bridge.Withdrawals;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 
@@ -40,12 +40,10 @@ public sealed class KeptPayments(IL1Client l1, TokenBridge bridge, Address porta
         try
         {
             ulong head = (await l1.GetHeadAsync(cancellationToken).ConfigureAwait(false)).Number;
-            L1Call query = new(bridge.OnL1, OwedPayments.Query(payment.Token, payment.To));
-            CallOutcome outcome =
-                await l1.CallAsync(query, BlockTag.Of(head), cancellationToken).ConfigureAwait(false);
-
             // A bridge without claims keeps nothing, and has no such function.
-            UInt256 owed = outcome is CallOutcome.Returned word ? new AbiReader(word.Data.Span).UInt256() : default;
+            ContractView<UInt256> debt = L1StandardBridgeAbi.Owed(payment.Token, payment.To);
+            UInt256 owed = await l1.ViewAsync(bridge.OnL1, debt, BlockTag.Of(head), cancellationToken)
+                .ConfigureAwait(false) ?? default;
             if (owed < payment.Amount)
             {
                 return false;
@@ -67,9 +65,6 @@ public sealed class KeptPayments(IL1Client l1, TokenBridge bridge, Address porta
             throw new L1Exception(new L1Failure.Unavailable(failure.Message));
         }
     }
-
-    private static bool Is(L1Log log, ContractArtifact contract, string name) =>
-        log.Topics is [var topic, ..] && topic == contract.Topic(name);
 
     /// <summary>The refusals that make up what is owed to a payment's receiver at a block.</summary>
     private async Task<List<Refusal>> FindPartsAsync(
@@ -125,10 +120,10 @@ public sealed class KeptPayments(IL1Client l1, TokenBridge bridge, Address porta
     private async Task<Refusal[]> ReadAsync(ulong first, ulong last, CancellationToken token) => first > last ? [] :
     [
         .. from log in (await LogsAsync(bridge.OnL1, first, last, token).ConfigureAwait(false)).Reverse()
-           where Is(log, ContractArtifact.L1StandardBridge, "PaymentDeferred")
+           let deferred = L1StandardBridgeAbi.PaymentDeferredEvent(log.Topics, log.Data)
+           where deferred is not null
            select new Refusal(
-               ContractWord.ToAddress(log.Topics[1]), ContractWord.ToAddress(log.Topics[2]),
-               new AbiReader(log.Data.Span).UInt256(), log.BlockNumber, log.Index),
+               deferred.Value.Token, deferred.Value.Account, deferred.Value.Amount, log.BlockNumber, log.Index),
     ];
 
     /// <summary>The portal logs a withdrawal right after the bridge's events. A refund or a claim has none.</summary>
@@ -142,8 +137,9 @@ public sealed class KeptPayments(IL1Client l1, TokenBridge bridge, Address porta
         }
 
         return (await LogsAsync(portal, block, block, token).ConfigureAwait(false))
-            .FirstOrDefault(log => log.Index == next && Is(log, ContractArtifact.Portal, "WithdrawalFinalized"))
-            ?.Topics[1];
+            .Where(log => log.Index == next)
+            .Select(static log => PortalAbi.WithdrawalFinalizedEvent(log.Topics, log.Data)?.WithdrawalHash)
+            .FirstOrDefault();
     }
 
     private async Task<ImmutableArray<L1Log>> LogsAsync(Address of, ulong first, ulong last, CancellationToken token) =>

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using Cloud.Bridge.Withdrawals;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Deposits;
@@ -82,7 +83,7 @@ public sealed class TokenBridge
     /// <param name="decimals">Its decimals.</param>
     /// <returns>Calldata.</returns>
     public static Bytes CreateToken(in Address token, string name, string symbol, byte decimals) =>
-        Describe(token, name, symbol, decimals).EncodeCall(ContractArtifact.L2StandardBridge.Selector("createOptimismMintableERC20WithDecimals").Span);
+        L2StandardBridgeAbi.CreateOptimismMintableERC20WithDecimals(token, name, symbol, decimals);
 
     /// <summary>Calldata of either contract that brings tokens to the other side. On L1 the token must be approved for it.</summary>
     /// <param name="localToken">The token on the side of the contract.</param>
@@ -102,8 +103,7 @@ public sealed class TokenBridge
     /// <returns>Calldata.</returns>
     public static Bytes Send(
         in Address localToken, in Address remoteToken, in Address to, in UInt256 amount, ulong extraGas) =>
-        new AbiTuple().Add(localToken).Add(remoteToken).Add(to).Add(amount).Add(extraGas).AddBytes([])
-            .EncodeCall(ContractArtifact.L1StandardBridge.Selector("bridgeERC20To").Span);
+        L1StandardBridgeAbi.BridgeERC20To(localToken, remoteToken, to, amount, extraGas, extraData: default);
 
     /// <summary>After the end of the chain: calldata of <see cref="OnL1"/> that pays what the sender has of a token in the last state.</summary>
     /// <param name="token">The token on L1.</param>
@@ -119,8 +119,8 @@ public sealed class TokenBridge
     {
         ArgumentNullException.ThrowIfNull(last);
         ArgumentNullException.ThrowIfNull(header);
-        return new AbiTuple().Add(token).Add(tokenOnL2).Add(to).Add(last.Encode()).AddBytes(header.Encode()).AddArray(PortalCalls.Nodes(accountProof)).AddArray(PortalCalls.Nodes(balanceProof))
-            .EncodeCall(ContractArtifact.L1StandardBridge.Selector("claimTokens").Span);
+        return L1StandardBridgeAbi.ClaimTokens(
+            token, tokenOnL2, to, last.ToAbi(), header.Encode(), accountProof, balanceProof);
     }
 
     /// <summary>Where a token of this bridge keeps an account's balance.</summary>
@@ -135,7 +135,7 @@ public sealed class TokenBridge
     public TokenDeposit? ReadDeposit(InboxMessage message)
     {
         ArgumentNullException.ThrowIfNull(message);
-        return message.Sender == _sender && message.To == OnL2 ? ReadMessage(message.Data.Span, isForL1: false) : null;
+        return message.Sender == _sender && message.To == OnL2 ? ReadMessage(message.Data, isForL1: false) : null;
     }
 
     /// <summary>What a withdrawal pays: what it tells this bridge to, or else its own ether.</summary>
@@ -159,33 +159,34 @@ public sealed class TokenBridge
         ArgumentNullException.ThrowIfNull(last);
         ArgumentNullException.ThrowIfNull(message);
         ArgumentNullException.ThrowIfNull(deposit);
-        bool isEther = deposit.Token == default;
-        AbiTuple arguments = new AbiTuple().Add(last.Encode()).Add(message.Index).Add(message.GasLimit);
-        return (isEther ? arguments : arguments.Add(deposit.Token).Add(deposit.TokenOnL2))
-            .Add(deposit.From).Add(deposit.To).Add(deposit.Amount).AddBytes(deposit.ExtraData.Span)
-            .EncodeCall(ContractArtifact.L1StandardBridge.Selector(isEther ? "refundETH" : "refundDeposit").Span);
+        (Address from, Address to, UInt256 amount, Bytes extra) =
+            (deposit.From, deposit.To, deposit.Amount, deposit.ExtraData);
+        return deposit.Token == default
+            ? L1StandardBridgeAbi.RefundETH(last.ToAbi(), message.Index, message.GasLimit, from, to, amount, extra)
+            : L1StandardBridgeAbi.RefundDeposit(
+                last.ToAbi(), message.Index, message.GasLimit, deposit.Token, deposit.TokenOnL2, from, to, amount, extra);
     }
 
     /// <summary>What a withdrawal tells this bridge to pay; null for any other withdrawal.</summary>
     internal TokenDeposit? ReadWithdrawal(Withdrawal withdrawal) =>
-        withdrawal.Sender == OnL2 ? ReadMessage(withdrawal.Data.Span, isForL1: true) : null;
+        withdrawal.Sender == OnL2 ? ReadMessage(withdrawal.Data, isForL1: true) : null;
 
     /// <summary>Reads what one end calls the other with. The token of the end that is called comes first.</summary>
-    private static TokenDeposit? ReadMessage(ReadOnlySpan<byte> call, bool isForL1)
+    private static TokenDeposit? ReadMessage(Bytes call, bool isForL1)
     {
-        ReadOnlySpan<byte> tokens = ContractArtifact.L2StandardBridge.Selector("finalizeBridgeERC20").Span;
-        bool isEther = call.StartsWith(ContractArtifact.L2StandardBridge.Selector("finalizeBridgeETH").Span);
-        if (!isEther && !call.StartsWith(tokens))
+        if (L2StandardBridgeAbi.ReadFinalizeBridgeETH(call) is { } ether)
+        {
+            return new(default, default, ether.From, ether.To, ether.Amount, ether.ExtraData);
+        }
+
+        if (L2StandardBridgeAbi.ReadFinalizeBridgeERC20(call) is not { } sent)
         {
             return null;
         }
 
-        AbiReader data = new(call[tokens.Length..]);
-        Address local = isEther ? default : data.Address();
-        Address remote = isEther ? default : data.Address();
-        (Address onL1, Address onL2) = isForL1 ? (local, remote) : (remote, local);
-        TokenDeposit read = new(onL1, onL2, data.Address(), data.Address(), data.UInt256(), data.Bytes());
-        return data.Failed ? null : read;
+        (Address onL1, Address onL2) =
+            isForL1 ? (sent.LocalToken, sent.RemoteToken) : (sent.RemoteToken, sent.LocalToken);
+        return new(onL1, onL2, sent.From, sent.To, sent.Amount, sent.ExtraData);
     }
 
     private ContractArtifact CodeOf(string name) => _contract.Artifact(name);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using Cloud.Bridge.Withdrawals;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -63,14 +64,13 @@ public sealed class TokenBridgeGuide
     public async Task<BridgedPair?> FindOnL2Async(
         Address token, CancellationToken cancellationToken = default)
     {
-        Bytes remote = await AskAsync(_l2, token, "remoteToken", cancellationToken).ConfigureAwait(false);
-        if (remote.Length != Hash256.Length)
+        if (await ReadAsync(_l2, token, BridgedTokenAbi.RemoteToken, cancellationToken).ConfigureAwait(false)
+            is not { } onL1)
         {
             return null;
         }
 
         // Any contract can name a token of L1. Only the bridge's own has the address that follows from its values.
-        Address onL1 = new(remote.Span[^Address.Length..]);
         BridgedPair? pair = await ReadPairAsync(_l2, token, Bridge, onL1, cancellationToken).ConfigureAwait(false);
         return pair?.OnL2 == token ? pair : null;
     }
@@ -81,20 +81,17 @@ public sealed class TokenBridgeGuide
     /// <param name="token">The token's address on L1.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The token; null where there is none.</returns>
-    public static async Task<BridgedPair?> DescribeAsync(IL1Client l1, TokenBridge bridge, Address token, CancellationToken cancellationToken =
-        default)
+    public static async Task<BridgedPair?> DescribeAsync(
+        IL1Client l1, TokenBridge bridge, Address token, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(l1);
         ArgumentNullException.ThrowIfNull(bridge);
 
         // ERC-20 requires these two. An ERC-721 contract has the first only, and the bridge could never pay it out.
-        Bytes balanceOf = new AbiTuple().Add(bridge.OnL1)
-            .EncodeCall(ContractArtifact.BridgedToken.Selector("balanceOf").Span);
-        Bytes allowance = new AbiTuple().Add(bridge.OnL1).Add(bridge.OnL1)
-            .EncodeCall(ContractArtifact.BridgedToken.Selector("allowance").Span);
-        Bytes balance = await AskAsync(l1, token, balanceOf, cancellationToken).ConfigureAwait(false);
-        Bytes allowed = await AskAsync(l1, token, allowance, cancellationToken).ConfigureAwait(false);
-        return balance.Length < Hash256.Length || allowed.Length < Hash256.Length
+        UInt256? balance =
+            await ReadAsync(l1, token, BridgedTokenAbi.BalanceOf(bridge.OnL1), cancellationToken).ConfigureAwait(false);
+        UInt256? allowed = await ReadAsync(l1, token, BridgedTokenAbi.Allowance(bridge.OnL1, bridge.OnL1), cancellationToken).ConfigureAwait(false);
+        return balance is null || allowed is null
             ? null
             : await ReadPairAsync(l1, token, bridge, token, cancellationToken).ConfigureAwait(false);
     }
@@ -114,9 +111,10 @@ public sealed class TokenBridgeGuide
             }
         }
 
-        Bytes isOpen = await AskAsync(_l1, Bridge.OnL1, "isOpen", cancellationToken).ConfigureAwait(false);
+        bool? isOpen =
+            await ReadAsync(_l1, Bridge.OnL1, L1StandardBridgeAbi.IsOpen, cancellationToken).ConfigureAwait(false);
         Bytes code = await _l2.GetCodeAsync(pair.OnL2, BlockTag.Latest, cancellationToken).ConfigureAwait(false);
-        return !isOpen.Span.ContainsAnyExcept((byte)0) ? await FindOpeningAsync(cancellationToken).ConfigureAwait(false)
+        return isOpen != true ? await FindOpeningAsync(cancellationToken).ConfigureAwait(false)
             : code.IsEmpty
                 ? new TokenBridgeStep.Send(false, Bridge.OnL2, TokenBridge.CreateToken(pair.OnL1, pair.Name, pair.Symbol, pair.Decimals), default, TokenGas, $"creates the token {pair.OnL2} on the L2")
                 : new TokenBridgeStep.Ready();
@@ -128,26 +126,25 @@ public sealed class TokenBridgeGuide
     {
         (string name, string symbol) = (ReadText(nameAnswer), ReadText(symbolAnswer));
         byte decimals =
-            new AbiReader(decimalsAnswer.Span).UInt64() is <= byte.MaxValue and var read ? (byte)read : (byte)0;
+            BridgedTokenAbi.Decimals.Read(decimalsAnswer) is <= byte.MaxValue and var read ? (byte)read : (byte)0;
         return new BridgedPair(onL1, bridge.TokenOnL2(onL1, name, symbol, decimals), name, symbol, decimals);
     }
 
     private static async Task<BridgedPair?> ReadPairAsync(
         IL1Client chain, Address contract, TokenBridge bridge, Address onL1, CancellationToken cancellationToken)
     {
-        Bytes nameAnswer = await AskAsync(chain, contract, "name", cancellationToken).ConfigureAwait(false);
-        Bytes symbolAnswer = await AskAsync(chain, contract, "symbol", cancellationToken).ConfigureAwait(false);
-        Bytes decimalsAnswer = await AskAsync(chain, contract, "decimals", cancellationToken).ConfigureAwait(false);
+        Bytes nameAnswer =
+            await AskAsync(chain, contract, BridgedTokenAbi.Name.Data, cancellationToken).ConfigureAwait(false);
+        Bytes symbolAnswer =
+            await AskAsync(chain, contract, BridgedTokenAbi.Symbol.Data, cancellationToken).ConfigureAwait(false);
+        Bytes decimalsAnswer =
+            await AskAsync(chain, contract, BridgedTokenAbi.Decimals.Data, cancellationToken).ConfigureAwait(false);
         return PairOf(bridge, onL1, nameAnswer, symbolAnswer, decimalsAnswer);
     }
 
     /// <summary>ABI strings; some old tokens answer with 32 bytes instead.</summary>
-    private static string ReadText(Bytes answer)
-    {
-        AbiReader reader = new(answer.Span);
-        Bytes text = reader.Bytes();
-        return Encoding.UTF8.GetString(reader.Failed ? answer.Span.TrimEnd((byte)0) : text.Span);
-    }
+    private static string ReadText(Bytes answer) =>
+        Encoding.UTF8.GetString(BridgedTokenAbi.Name.Read(answer) is { } text ? text.Span : answer.Span.TrimEnd((byte)0));
 
     private async Task<TokenBridgeStep?> FindCreationAsync(bool isOnL1, Address side, Bytes creation, CancellationToken cancellationToken)
     {
@@ -201,11 +198,9 @@ public sealed class TokenBridgeGuide
     }
 
     /// <summary>What a function without arguments answers; nothing where it refuses, or nobody is there.</summary>
-    private static Task<Bytes> AskAsync(IL1Client chain, Address contract, string function, CancellationToken cancellationToken)
-    {
-        ContractArtifact artifact = function == "isOpen" ? ContractArtifact.L1StandardBridge : ContractArtifact.BridgedToken;
-        return AskAsync(chain, contract, artifact.Selector(function), cancellationToken);
-    }
+    private static async Task<T?> ReadAsync<T>(
+        IL1Client chain, Address contract, ContractView<T> view, CancellationToken token)
+        where T : struct => view.Read(await AskAsync(chain, contract, view.Data, token).ConfigureAwait(false));
 
     private static async Task<Bytes> AskAsync(
         IL1Client chain, Address contract, Bytes call, CancellationToken cancellationToken)

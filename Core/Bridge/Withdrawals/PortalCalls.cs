@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Messages;
@@ -20,7 +20,7 @@ public static class PortalCalls
     {
         ArgumentNullException.ThrowIfNull(record);
         ArgumentNullException.ThrowIfNull(header);
-        return Call("proposeOutput", new AbiTuple().Add(number).Add(record.Encode()).AddBytes(header.Encode()).AddArray(Nodes(accountProof)));
+        return PortalAbi.ProposeOutput(number, record.ToAbi(), header.Encode(), accountProof);
     }
 
     /// <summary>Shows that a withdrawal is among those of an output; its delay begins.</summary>
@@ -32,12 +32,8 @@ public static class PortalCalls
     {
         ArgumentNullException.ThrowIfNull(withdrawal);
         ArgumentNullException.ThrowIfNull(output);
-        return Call(
-            "proveWithdrawalTransaction",
-            new AbiTuple()
-                .Add(withdrawal.Encode()).Add(output.Index)
-                .Add(new AbiTuple().Add(default(Hash256)).Add(output.StateRoot).Add(output.StorageRoot).Add(output.BlockHash))
-                .AddArray(Nodes(proof)));
+        return PortalAbi.ProveWithdrawalTransaction(
+            withdrawal.ToAbi(), output.Index, new(default, output.StateRoot, output.StorageRoot, output.BlockHash), proof);
     }
 
     /// <summary>Finds a proven withdrawal in calldata, whatever contract the call went through.</summary>
@@ -77,7 +73,7 @@ public static class PortalCalls
     public static Bytes Deliver(Withdrawal withdrawal)
     {
         ArgumentNullException.ThrowIfNull(withdrawal);
-        return Call("finalizeWithdrawalTransaction", new AbiTuple().Add(withdrawal.Encode()));
+        return PortalAbi.FinalizeWithdrawalTransaction(withdrawal.ToAbi());
     }
 
     /// <summary>Pays a withdrawal's money without its call; only the withdrawal's sender may.</summary>
@@ -88,7 +84,7 @@ public static class PortalCalls
     public static Bytes Redirect(Withdrawal withdrawal, in Address to)
     {
         ArgumentNullException.ThrowIfNull(withdrawal);
-        return Call("redirectWithdrawal", new AbiTuple().Add(withdrawal.Encode()).Add(to));
+        return PortalAbi.RedirectWithdrawal(withdrawal.ToAbi(), to);
     }
 
     /// <summary>After the end of the chain: pays the sender's balance in its last state.</summary>
@@ -101,7 +97,7 @@ public static class PortalCalls
     {
         ArgumentNullException.ThrowIfNull(last);
         ArgumentNullException.ThrowIfNull(header);
-        return Call("claimBalance", new AbiTuple().Add(to).Add(last.Encode()).AddBytes(header.Encode()).AddArray(Nodes(accountProof)));
+        return PortalAbi.ClaimBalance(to, last.ToAbi(), header.Encode(), accountProof);
     }
 
     /// <summary>After the end of the chain: gives a deposit back that the L2 never saw.</summary>
@@ -113,27 +109,7 @@ public static class PortalCalls
     {
         ArgumentNullException.ThrowIfNull(last);
         ArgumentNullException.ThrowIfNull(message);
-        return Call(
-            "refundDeposit",
-            new AbiTuple().Add(to).Add(last.Encode()).Add(message.Index).Add(message.To).Add(message.Value).Add(message.GasLimit).AddBytes(message.Data.Span));
-    }
-
-    /// <summary>Calldata of a function that takes nothing or one word, such as <c>getL2Output</c>.</summary>
-    /// <param name="function">Name of the function.</param>
-    /// <param name="arguments">Its arguments.</param>
-    /// <returns>Calldata.</returns>
-    public static Bytes Query(string function, AbiTuple? arguments = null) => Call(function, arguments ?? new AbiTuple());
-
-    private static Bytes Call(string function, AbiTuple arguments) => arguments.EncodeCall(ContractArtifact.Portal.Selector(function).Span);
-
-    internal static AbiTuple Nodes(ImmutableArray<Bytes> nodes)
-    {
-        AbiTuple list = new();
-        foreach (Bytes node in nodes)
-        {
-            list.AddBytes(node.Span);
-        }
-
-        return list;
+        return PortalAbi.RefundDeposit(
+            to, last.ToAbi(), message.Index, message.To, message.Value, message.GasLimit, message.Data);
     }
 }

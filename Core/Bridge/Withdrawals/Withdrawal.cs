@@ -1,4 +1,5 @@
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -17,8 +18,6 @@ public sealed record Withdrawal(UInt256 Nonce, Address Sender, Address Target, U
     /// <summary>Where the message passer is on every L2.</summary>
     public static Address MessagePasser { get; } = Address.Parse("0x4200000000000000000000000000000000000016");
 
-    private static readonly Hash256 Topic = ContractArtifact.MessagePasser.Topic("MessagePassed");
-
     /// <summary>What names it on both sides, and stands in the message passer's storage.</summary>
     public Hash256 Hash => Keccak256.Hash(Encode().Encode());
 
@@ -28,18 +27,13 @@ public sealed record Withdrawal(UInt256 Nonce, Address Sender, Address Target, U
     public static Withdrawal? Read(L1Log log)
     {
         ArgumentNullException.ThrowIfNull(log);
-        if (log.Address != MessagePasser || log.Topics.Length != 4 || log.Topics[0] != Topic)
+        if (log.Address != MessagePasser || MessagePasserAbi.MessagePassedEvent(log.Topics, log.Data) is not { } passed)
         {
             return null;
         }
 
-        AbiReader data = new(log.Data.Span);
-        UInt256 value = data.UInt256();
-        UInt256 gasLimit = data.UInt256();
-        Withdrawal read = new(UInt256.FromBigEndian(Word(log.Topics[1])), new Address(Word(log.Topics[2])[12..]), new Address(Word(log.Topics[3])[12..]), value, gasLimit, data.Bytes());
-        return data.Failed || data.Hash() != read.Hash ? null : read;
-
-        static ReadOnlySpan<byte> Word(in Hash256 topic) => topic.ToArray();
+        Withdrawal read = new(passed.Nonce, passed.Sender, passed.Target, passed.Value, passed.GasLimit, passed.Data);
+        return read.Hash == passed.WithdrawalHash ? read : null;
     }
 
     /// <summary>Calldata of the message passer that makes a withdrawal; the value is the transaction's.</summary>
@@ -48,7 +42,7 @@ public sealed record Withdrawal(UInt256 Nonce, Address Sender, Address Target, U
     /// <param name="data">Calldata on L1.</param>
     /// <returns>Calldata.</returns>
     public static Bytes Initiate(in Address target, ulong gasLimit, ReadOnlySpan<byte> data) =>
-        new AbiTuple().Add(target).Add(gasLimit).AddBytes(data).EncodeCall(ContractArtifact.MessagePasser.Selector("initiateWithdrawal").Span);
+        MessagePasserAbi.InitiateWithdrawal(target, gasLimit, Bytes.CopyOf(data));
 
     /// <summary>Reads what <see cref="ToBytes"/> has written.</summary>
     /// <param name="data">The fields in ABI encoding.</param>
@@ -68,4 +62,6 @@ public sealed record Withdrawal(UInt256 Nonce, Address Sender, Address Target, U
     /// <summary>The struct that the portal's functions take.</summary>
     /// <returns>Its values in order.</returns>
     internal AbiTuple Encode() => new AbiTuple().Add(Nonce).Add(Sender).Add(Target).Add(Value).Add(GasLimit).AddBytes(Data.Span);
+
+    internal Solidity.WithdrawalTransaction ToAbi() => new(Nonce, Sender, Target, Value, GasLimit, Data);
 }

@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 
@@ -33,22 +32,19 @@ public sealed class WithdrawalGuide
     /// <param name="rollup">The rollup contract.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Its address; null for a rollup that has none.</returns>
-    public static async Task<Address?> FindPortalAsync(IL1Client l1, Address rollup, CancellationToken cancellationToken =
-        default)
+    public static async Task<Address?> FindPortalAsync(
+        IL1Client l1, Address rollup, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(l1);
-        CallOutcome result = await l1.CallAsync(new L1Call(rollup, RollupCalls.Query("portal")), BlockTag.Latest, cancellationToken).ConfigureAwait(false);
-        AbiReader reader = new(result is CallOutcome.Returned returned ? returned.Data.Span : default);
-        Address portal = reader.Address();
-        return reader.Failed ? null : portal;
+        return await l1.ViewAsync(rollup, RollupAbi.Portal, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>The withdrawals of an L2 transaction.</summary>
     /// <param name="transaction">The transaction.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The withdrawals and their block; no block where the transaction is in none yet.</returns>
-    public async Task<(ImmutableArray<Withdrawal> Withdrawals, ulong? Block)> FindAsync(Hash256 transaction, CancellationToken cancellationToken =
-        default) =>
+    public async Task<(ImmutableArray<Withdrawal> Withdrawals, ulong? Block)> FindAsync(
+        Hash256 transaction, CancellationToken cancellationToken = default) =>
         await _l2.GetReceiptAsync(transaction, cancellationToken).ConfigureAwait(false) is { } receipt
             ? ([.. receipt.Logs.Select(Withdrawal.Read).OfType<Withdrawal>()], receipt.BlockNumber)
             : ([], null);
@@ -58,8 +54,8 @@ public sealed class WithdrawalGuide
     /// <param name="block">Its L2 block.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Its way.</returns>
-    public async Task<WithdrawalWay> FindWayAsync(Withdrawal withdrawal, ulong block, CancellationToken cancellationToken =
-        default)
+    public async Task<WithdrawalWay> FindWayAsync(
+        Withdrawal withdrawal, ulong block, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(withdrawal);
         WithdrawalStage stage =

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Bridge.Withdrawals;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -31,7 +32,7 @@ public static class VaultContract
     public static Address Address => FeeRules.VaultAddress;
 
     /// <summary>Sends its balance to the treasury.</summary>
-    public static Bytes Withdraw => Artifact.Selector("withdraw");
+    public static Bytes Withdraw => FeeVaultAbi.Withdraw;
 
     internal static ContractArtifact Artifact => ContractArtifact.Load("FeeVault");
 

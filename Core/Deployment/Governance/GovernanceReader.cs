@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -20,37 +20,60 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
     {
         L1Block head = await client.GetHeadAsync(cancellationToken).ConfigureAwait(false);
         PinnedViews views = new(client, rollup, BlockTag.Of(head.Number), cancellationToken);
-        IRollupContract contract = ContractVersions.Of(await views.NumberAsync("VERSION").ConfigureAwait(false));
+        IRollupContract contract = ContractVersions.Of(await views.ReadAsync(RollupAbi.Version).ConfigureAwait(false));
         if (!contract.IsGoverned)
         {
             return null;
         }
 
-        GovernanceState state = Roles(await views.CallAsync(RollupCalls.Query("governance")).ConfigureAwait(false));
-        TreasuryState? treasury = await ReadTreasuryAsync(views, state.Calls).ConfigureAwait(false);
-        state = state with { Calls = state.Calls with { Treasury = treasury?.Address }, Treasury = treasury };
+        (Address governor, ulong delay, Address guardian, ulong maxPause, ulong pausedUntil) =
+            await views.ReadAsync(RollupAbi.Governance).ConfigureAwait(false);
+        TreasuryState? treasury = await ReadTreasuryAsync(views, governor).ConfigureAwait(false);
+        GovernanceState state = new()
+        {
+            Calls = new GovernanceCalls(rollup, governor) { Treasury = treasury?.Address },
+            Treasury = treasury,
+            Delay = delay,
+            Guardian = guardian,
+            MaxPause = maxPause,
+            PausedUntil = pausedUntil,
+        };
         if (contract.HasRemedies)
         {
-            state = WithRemedies(
-                state,
-                await StandbyRole.ReadAsync(views, contract).ConfigureAwait(false),
-                await views.CallAsync(RollupCalls.Query("council")).ConfigureAwait(false));
+            StandbyRole standby = await StandbyRole.ReadAsync(views, contract).ConfigureAwait(false);
+            (Address council, bool mayAct) = await views.ReadAsync(RollupAbi.Council).ConfigureAwait(false);
+            state = state with
+            {
+                Standby = standby.Verifier,
+                IsTakenOver = standby.IsTakenOver,
+                IsSwapped = standby.IsSwapped,
+                Council = council,
+                CouncilMayAct = mayAct && !council.IsZero,
+            };
         }
 
-        Bytes owner = await views.CallAsync(state.Calls.ToGovernor("owner", new AbiTuple())).ConfigureAwait(false);
-        Bytes list = await views.CallAsync(state.Calls.ToGovernor("scheduled", new AbiTuple())).ConfigureAwait(false);
+        Address owner = await views.ReadAsync(governor, GovernorAbi.Owner).ConfigureAwait(false);
+        ScheduledChange[] scheduled =
+        [
+            .. (await views.ReadAsync(governor, GovernorAbi.Scheduled).ConfigureAwait(false)).Changes
+            .Select(entry => ChangeOf(entry, state.Calls)).OrderBy(static entry => entry.ReadyAt),
+        ];
         return state with
         {
             Block = head.Number,
             Time = head.Timestamp,
             Contract = contract,
-            ProofWindow = (uint)await views.NumberAsync("proofWindow").ConfigureAwait(false),
-            Owner = new AbiReader(owner.Span).Address(),
-            ExitTime = await views.NumberAsync("exitTime").ConfigureAwait(false),
-            ChallengePeriod = await views.NumberAsync("term", (ulong)RollupTerm.ChallengePeriod).ConfigureAwait(false),
-            Forks = Forks(views, await views.CallAsync(RollupCalls.Query("forks")).ConfigureAwait(false)),
-            Scheduled = await NameProversAsync(Scheduled(views, list, state.Calls), head.Number, cancellationToken)
-                .ConfigureAwait(false),
+            ProofWindow = (uint)await views.ReadAsync(RollupAbi.ProofWindow).ConfigureAwait(false),
+            Owner = owner,
+            ExitTime = await views.ReadAsync(RollupAbi.ExitTime).ConfigureAwait(false),
+            ChallengePeriod =
+                (ulong)await views.ReadAsync(RollupAbi.Term((ulong)RollupTerm.ChallengePeriod)).ConfigureAwait(false),
+            Forks =
+            [
+                .. (await views.ReadAsync(RollupAbi.Forks).ConfigureAwait(false))
+                .Select(static fork => new L2Fork(fork.Name, fork.Time)).OrderBy(static fork => fork.Time),
+            ],
+            Scheduled = await NameProversAsync(scheduled, head.Number, cancellationToken).ConfigureAwait(false),
         };
     }
 
@@ -62,101 +85,39 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
     {
         PinnedViews views = new(client, rollup, BlockTag.Of(block), cancellationToken);
         Dictionary<RollupTerm, UInt256> terms = [];
-        IRollupContract contract = ContractVersions.Of(await views.NumberAsync("VERSION").ConfigureAwait(false));
+        IRollupContract contract = ContractVersions.Of(await views.ReadAsync(RollupAbi.Version).ConfigureAwait(false));
         foreach (RollupTerm term in Enum.GetValues<RollupTerm>()
             .Where(term => contract.HasRemedies || term != RollupTerm.StandbyDelay))
         {
-            Bytes value = await views.CallAsync(RollupCalls.Query("term", (ulong)term)).ConfigureAwait(false);
-            terms[term] = new AbiReader(value.Span).UInt256();
+            terms[term] = await views.ReadAsync(RollupAbi.Term((ulong)term)).ConfigureAwait(false);
         }
 
-        Bytes word = await views.CallAsync(RollupCalls.Query("verifier")).ConfigureAwait(false);
-        Address verifier = new AbiReader(word.Span).Address();
+        Address verifier = await views.ReadAsync(RollupAbi.Verifier).ConfigureAwait(false);
         Address standby = (await StandbyRole.ReadAsync(views, contract).ConfigureAwait(false)).Verifier;
         return new GovernanceDetails(
             terms.ToImmutableSortedDictionary(),
             verifier,
             await ProverSet.ReadAsync(views, verifier).ConfigureAwait(false),
-            Vetoes(views, await views.CallAsync(RollupCalls.Query("vetoes")).ConfigureAwait(false)),
-            await views.NumberAsync("usersCanLeave").ConfigureAwait(false) == 1)
+            Zip(await views.ReadAsync(RollupAbi.Vetoes).ConfigureAwait(false)),
+            await views.ReadAsync(RollupAbi.UsersCanLeave).ConfigureAwait(false))
         {
             StandbyProvers = standby.IsZero ? null : await ProverSet.ReadAsync(views, standby).ConfigureAwait(false),
         };
     }
 
-    private static GovernanceState WithRemedies(GovernanceState state, StandbyRole standby, Bytes council)
+    private static ImmutableArray<(Address, ulong, ulong)> Zip(
+        (ImmutableArray<Address> Verifiers, ImmutableArray<ulong> Numbers, ImmutableArray<ulong> Times) vetoes) =>
+        [.. vetoes.Verifiers.Zip(vetoes.Numbers, vetoes.Times)];
+
+    private static async Task<TreasuryState?> ReadTreasuryAsync(PinnedViews views, Address governor) =>
+        await views.TryReadAsync(governor, GovernorAbi.Treasury).ConfigureAwait(false) is { IsZero: false } treasury
+            ? await TreasuryState.ReadAsync(views, treasury).ConfigureAwait(false)
+            : null;
+
+    private static ScheduledChange ChangeOf(Solidity.Change entry, GovernanceCalls calls)
     {
-        AbiReader reader = new(council.Span);
-        (Address account, bool mayAct) = (reader.Address(), reader.Boolean());
-        return state with
-        {
-            Standby = standby.Verifier,
-            IsTakenOver = standby.IsTakenOver,
-            IsSwapped = standby.IsSwapped,
-            Council = account,
-            CouncilMayAct = mayAct && !account.IsZero,
-        };
-    }
-
-    private static async Task<TreasuryState?> ReadTreasuryAsync(PinnedViews views, GovernanceCalls calls)
-    {
-        Bytes word = await views.TryCallAsync(calls.ToGovernor("treasury", new AbiTuple())).ConfigureAwait(false);
-        Address treasury = new AbiReader(word.Span).Address();
-        return treasury.IsZero ? null : TreasuryState.Read(
-            treasury, await views.TryCallAsync(new L1Call(treasury, TreasuryCalls.Status)).ConfigureAwait(false));
-    }
-
-    private static ScheduledChange[] Scheduled(PinnedViews views, Bytes answer, GovernanceCalls calls)
-    {
-        AbiArray entries = ArrayAt(views, answer, 1);
-        return
-        [
-            .. Enumerable.Range(0, entries.Count).Select(i => Entry(views, entries.Dynamic(i), calls))
-                .OrderBy(static entry => entry.ReadyAt),
-        ];
-    }
-
-    private static ScheduledChange Entry(PinnedViews views, Bytes entry, GovernanceCalls calls)
-    {
-        AbiReader reader = new(entry.Span);
-        (Address target, ulong readyAt, Hash256 salt) = (reader.Address(), reader.UInt64(), reader.Hash());
-        L1Call call = new(target, reader.Bytes());
-        views.Expect(!reader.Failed);
-        return new ScheduledChange(GovernanceCalls.IdOf(call, salt), call, salt, readyAt, calls.Decode(call));
-    }
-
-    private static ImmutableArray<L2Fork> Forks(PinnedViews views, Bytes answer)
-    {
-        AbiArray array = ArrayAt(views, answer, 0);
-        AbiReader reader = new(array.Elements.Span);
-        List<L2Fork> forks = [];
-        for (int i = 0; i < array.Count; i++)
-        {
-            forks.Add(new L2Fork(reader.Hash(), reader.UInt64()));
-        }
-
-        views.Expect(!reader.Failed);
-        return [.. forks.OrderBy(static fork => fork.Time)];
-    }
-
-    private static ImmutableArray<(Address, ulong, ulong)> Vetoes(PinnedViews views, Bytes answer)
-    {
-        AbiReader numbers = new(ArrayAt(views, answer, 1).Elements.Span);
-        AbiReader times = new(ArrayAt(views, answer, 2).Elements.Span);
-        List<(Address, ulong, ulong)> vetoes = [];
-        foreach (Address verifier in new AbiReader(answer.Span).Addresses())
-        {
-            vetoes.Add((verifier, numbers.UInt64(), times.UInt64()));
-        }
-
-        return [.. vetoes];
-    }
-
-    private static AbiArray ArrayAt(PinnedViews views, Bytes answer, int place)
-    {
-        AbiArray? array = AbiArray.At(answer, place);
-        views.Expect(array is not null);
-        return array ?? default;
+        L1Call call = new(entry.Target, entry.Data);
+        return new(GovernanceCalls.IdOf(call, entry.Salt), call, entry.Salt, entry.ReadyAt, calls.Decode(call));
     }
 
     /// <summary>
@@ -196,18 +157,5 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
         Task<ProverSet?> ProversOfAsync(Address verifier) =>
             ProverSet.ReadAsync(new PinnedViews(client, rollup, BlockTag.Of(block), limit.Token), verifier)
                 .OrDefaultAsync();
-    }
-
-    private GovernanceState Roles(Bytes answer)
-    {
-        AbiReader reader = new(answer.Span);
-        return new GovernanceState
-        {
-            Calls = new GovernanceCalls(rollup, reader.Address()),
-            Delay = reader.UInt64(),
-            Guardian = reader.Address(),
-            MaxPause = reader.UInt64(),
-            PausedUntil = reader.UInt64(),
-        };
     }
 }

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Fees;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 
@@ -55,7 +55,7 @@ public abstract record GovernedChange
 
     private static string Then(Bytes firstCall) =>
         firstCall.IsEmpty ? ""
-        : firstCall.Span.StartsWith(ContractArtifact.Rollup.Selector("growRing").Span)
+        : firstCall.Span.StartsWith(RollupAbi.GrowRingSelector.Span)
             ? ", and growRing fits the stored checkpoints to it"
         : ", and a call runs on it at once";
 

@@ -10,13 +10,22 @@ namespace Cloud.Deployment.Governance;
 /// <summary>Reads views as of one L1 block.</summary>
 internal sealed class PinnedViews(IL1Client client, Address rollup, BlockTag block, CancellationToken cancellationToken)
 {
-    /// <summary>Calls a view that must answer.</summary>
-    internal async Task<Bytes> CallAsync(L1Call call)
+    /// <summary>Reads a view of the rollup, which must answer.</summary>
+    internal Task<T> ReadAsync<T>(ContractView<T> view)
+        where T : struct => ReadAsync(rollup, view);
+
+    /// <summary>Reads a view that must answer.</summary>
+    internal async Task<T> ReadAsync<T>(Address contract, ContractView<T> view)
+        where T : struct
     {
-        Bytes answer = await TryCallAsync(call).ConfigureAwait(false);
-        Expect(answer.Length >= Hash256.Length);
-        return answer;
+        T? answer = await TryReadAsync(contract, view).ConfigureAwait(false);
+        Expect(answer is not null);
+        return answer.Value;
     }
+
+    /// <summary>Reads a view; null where the contract lacks it, fails in it, or gives a malformed answer.</summary>
+    internal async Task<T?> TryReadAsync<T>(Address contract, ContractView<T> view)
+        where T : struct => view.Read(await TryCallAsync(new L1Call(contract, view.Data)).ConfigureAwait(false));
 
     /// <summary>Calls a view of a contract that may lack it, or fail in it. The answer is empty then.</summary>
     internal async Task<Bytes> TryCallAsync(L1Call call)
@@ -30,16 +39,6 @@ internal sealed class PinnedViews(IL1Client client, Address rollup, BlockTag blo
         {
             return default;
         }
-    }
-
-    /// <summary>Calls a view of the rollup.</summary>
-    internal Task<Bytes> CallAsync(Bytes data) => CallAsync(new L1Call(rollup, data));
-
-    /// <summary>Calls a view of the rollup that takes one number or nothing, and returns a number.</summary>
-    internal async Task<ulong> NumberAsync(string function, ulong? argument = null)
-    {
-        Bytes word = await CallAsync(RollupCalls.Query(function, argument)).ConfigureAwait(false);
-        return new AbiReader(word.Span).UInt64();
     }
 
     /// <summary>Fails the reading if an answer does not have the form that the contract gives it.</summary>

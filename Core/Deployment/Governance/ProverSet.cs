@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Bridge.Tokens;
 using Cloud.L1.Abi;
-using Cloud.L1.Client;
+using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
 
@@ -71,24 +71,20 @@ public sealed record ProverSet(ImmutableArray<Address> Provers, ulong Threshold)
     /// <summary>Reads a verifier's provers; null for a verifier of another kind, whatever its code answers.</summary>
     internal static async Task<ProverSet?> ReadAsync(PinnedViews views, Address verifier)
     {
-        Bytes list = await views.TryCallAsync(Query("allProvers")).ConfigureAwait(false);
-        ulong needed = await NumberAsync("threshold").ConfigureAwait(false);
+        ImmutableArray<Address>? list =
+            await views.TryReadAsync(verifier, AttestedVerifierAbi.AllProvers).ConfigureAwait(false);
+        ulong needed = await NumberAsync(AttestedVerifierAbi.Threshold).ConfigureAwait(false);
 
         // A verifier of an earlier release has no groups.
-        ulong second = await NumberAsync("secondCount").ConfigureAwait(false);
-        ulong ofSecond = second == 0 ? 0 : await NumberAsync("secondThreshold").ConfigureAwait(false);
-        return new AbiReader(list.Span).Addresses() is { IsEmpty: false } provers
+        ulong second = await NumberAsync(AttestedVerifierAbi.SecondCount).ConfigureAwait(false);
+        ulong ofSecond = second == 0 ? 0 : await NumberAsync(AttestedVerifierAbi.SecondThreshold).ConfigureAwait(false);
+        return list is { IsEmpty: false } provers
             && needed > ofSecond && needed <= (ulong)provers.Length && second < (ulong)provers.Length
                 ? new ProverSet(provers, needed) { SecondCount = (int)second, SecondThreshold = (int)ofSecond }
                 : null;
 
-        async Task<ulong> NumberAsync(string function)
-        {
-            Bytes word = await views.TryCallAsync(Query(function)).ConfigureAwait(false);
-            return new AbiReader(word.Span).UInt64();
-        }
-
-        L1Call Query(string function) => new(verifier, ContractArtifact.AttestedVerifier.Selector(function));
+        async Task<ulong> NumberAsync(ContractView<ulong> view) =>
+            await views.TryReadAsync(verifier, view).ConfigureAwait(false) ?? 0;
     }
 
     /// <summary>Whether an address is that of these provers' verifier, by this release or by an earlier one.</summary>

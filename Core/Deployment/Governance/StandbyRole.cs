@@ -1,4 +1,4 @@
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
 
@@ -19,10 +19,8 @@ internal readonly record struct StandbyRole(Address Verifier, bool IsDue, bool I
             return default;
         }
 
-        Bytes answer = await views.CallAsync(RollupCalls.Query("standby")).ConfigureAwait(false);
-        AbiReader reader = new(answer.Span);
-        StandbyRole role = new(reader.Address(), reader.Boolean(), reader.Boolean(), reader.Boolean());
-        views.Expect(!reader.Failed);
-        return role;
+        (Address verifier, bool isDue, bool isTakenOver, bool isSwapped) =
+            await views.ReadAsync(RollupAbi.Standby).ConfigureAwait(false);
+        return new(verifier, isDue, isTakenOver, isSwapped);
     }
 }

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Fees;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Deployment.Governance;
@@ -20,9 +20,6 @@ public sealed record TreasuryState(
     UInt256 Reserve,
     ImmutableArray<TreasuryState.Key> Payees)
 {
-    /// <summary>The place of the payees in the answer of <c>status()</c>; the fee terms take three words.</summary>
-    private const int PayeesPlace = 6;
-
     /// <summary>What all payees lack to their targets.</summary>
     public UInt256 Lack => Payees.Aggregate(UInt256.Zero, static (sum, key) => sum + key.Lack);
 
@@ -34,26 +31,18 @@ public sealed record TreasuryState(
     /// <summary>Whether a payee has less than half of its target.</summary>
     public bool IsAnyKeyLow => Payees.Any(static key => key.Balance < key.Lack);
 
-    /// <summary>Reads the answer of <c>status()</c>; null for anything else.</summary>
-    internal static TreasuryState? Read(Address treasury, Bytes answer)
-    {
-        AbiReader head = new(answer.Span);
-        TreasuryState state =
-            new(treasury, head.Address(), TreasuryCalls.ReadTerms(ref head), head.UInt256(), head.UInt256(), []);
-        if (head.Failed || AbiArray.At(answer, PayeesPlace) is not { } array)
-        {
-            return null;
-        }
-
-        AbiReader list = new(array.Elements.Span);
-        List<Key> payees = [];
-        for (int i = 0; i < array.Count; i++)
-        {
-            payees.Add(new Key(TreasuryCalls.ReadPayee(ref list), list.UInt256(), list.UInt256()));
-        }
-
-        return list.Failed ? null : state with { Payees = [.. payees] };
-    }
+    /// <summary>Null where the contract gives no status.</summary>
+    internal static async Task<TreasuryState?> ReadAsync(PinnedViews views, Address treasury) =>
+        await views.TryReadAsync(treasury, TreasuryAbi.Status).ConfigureAwait(false) is { } status
+            ? new(
+                treasury,
+                status.Recipient,
+                TreasuryCalls.FromAbi(status.Terms),
+                status.Balance,
+                status.Reserve,
+                [.. status.Payees.Select(static one =>
+                    new Key(TreasuryCalls.FromAbi(one.Payee), one.Balance, one.Due))])
+            : null;
 
     /// <summary>A payee as it stands.</summary>
     /// <param name="Payee">What governance has set.</param>

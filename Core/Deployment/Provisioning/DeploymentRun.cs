@@ -4,6 +4,7 @@ using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -253,11 +254,11 @@ internal sealed class DeploymentRun(
             Contracts.Rollup, plan.FeeRecipient ?? plan.Owner ?? payer.Address, FeeTerms.Default, Payees())),
         DeploymentStep.Create create => RollupDeployer.PartRequest(Contracts, create.Part, ParametersOf(create.Part)),
         DeploymentStep.Register register => new(Contracts.Rollup, Record.Registrations[register.Index], register.Value),
-        DeploymentStep.Warm warm => new(Contracts.Rollup, RollupCalls.WarmRing(warm.From, warm.To)),
+        DeploymentStep.Warm warm => new(Contracts.Rollup, RollupAbi.WarmRing(warm.From, warm.To)),
         DeploymentStep.Deposit deposit => RollupDeployer.DepositRequest(Contracts.Rollup, deposit.To, deposit.Amount),
         DeploymentStep.Publish => new(Contracts.Rollup, GenesisRecord.Publish(Genesis!)),
-        DeploymentStep.LimitSeats limit => new(Contracts.Rollup, RollupCalls.Query("limitSeats", (ulong)limit.Seats)),
-        DeploymentStep.Draw => new(Contracts.Rollup, RollupCalls.SetUpEpoch()),
+        DeploymentStep.LimitSeats limit => new(Contracts.Rollup, RollupAbi.LimitSeats((ulong)limit.Seats)),
+        DeploymentStep.Draw => new(Contracts.Rollup, RollupAbi.SetUpEpoch),
         _ => throw new InvalidOperationException($"Unknown step {step}."),
     };
 
@@ -430,10 +431,8 @@ internal sealed class DeploymentRun(
     private async Task<bool> IsDrawnAsync(CancellationToken cancellationToken) =>
         await client.GetHeadAsync(cancellationToken).OrDefaultAsync().ConfigureAwait(false) is { } head
         && RollupClock.Of(Parameters).EpochAt(head.Timestamp) is { } epoch
-        && await client.CallAsync(
-            new L1Call(Contracts.Rollup, RollupCalls.Query("committees", epoch)), BlockTag.Latest, cancellationToken)
-            .OrDefaultAsync().ConfigureAwait(false) is CallOutcome.Returned commitment
-        && commitment.Data.Span.ContainsAnyExcept((byte)0);
+        && await client.ViewAsync(Contracts.Rollup, RollupAbi.Committees(epoch), cancellationToken)
+            .OrDefaultAsync().ConfigureAwait(false) is { IsZero: false };
 
     private void Update(DeploymentRecord next)
     {

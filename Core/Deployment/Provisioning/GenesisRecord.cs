@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -16,12 +16,9 @@ namespace Cloud.Deployment.Provisioning;
 /// <param name="CreatedIn">The L1 block in which the contract was created.</param>
 internal sealed record GenesisRecord(Address Rollup, Hash256 Hash, ulong PublishedIn, ulong CreatedIn)
 {
-    private static readonly Hash256 Topic = ContractArtifact.Rollup.Topic("GenesisPublished");
-
     /// <summary>The call with which the deployer makes the record.</summary>
-    internal static Bytes Publish(GenesisConfig genesis) => new AbiTuple()
-        .Add(GenesisPackage.HashOf(genesis)).AddBytes(GenesisPackage.Pack(genesis).Span)
-        .EncodeCall(ContractArtifact.Rollup.Selector("publishGenesis").Span);
+    internal static Bytes Publish(GenesisConfig genesis) =>
+        RollupAbi.PublishGenesis(GenesisPackage.HashOf(genesis), GenesisPackage.Pack(genesis));
 
     /// <summary>Reads the record; null for a rollup that began without a place for it, or has made none.</summary>
     internal static async Task<GenesisRecord?> ReadAsync(
@@ -33,11 +30,9 @@ internal sealed record GenesisRecord(Address Rollup, Hash256 Hash, ulong Publish
             return null;
         }
 
-        Bytes answer = await views.CallAsync(RollupCalls.Query("genesisFile")).ConfigureAwait(false);
-        AbiReader reader = new(answer.Span);
-        GenesisRecord record = new(rollup, reader.Hash(), reader.UInt64(), reader.UInt64());
-        views.Expect(!reader.Failed);
-        return record.Hash.IsZero ? null : record;
+        (Hash256 hash, ulong publishedIn, ulong createdIn) =
+            await views.ReadAsync(RollupAbi.GenesisFile).ConfigureAwait(false);
+        return hash.IsZero ? null : new(rollup, hash, publishedIn, createdIn);
     }
 
     /// <summary>Whether a genesis has other rules or accounts than the recorded one.</summary>
@@ -48,15 +43,16 @@ internal sealed record GenesisRecord(Address Rollup, Hash256 Hash, ulong Publish
     {
         ImmutableArray<L1Log> logs =
             await client.GetLogsAsync(new LogFilter(Rollup, PublishedIn, PublishedIn), token).ConfigureAwait(false);
-        if (logs.FirstOrDefault(static log => log.Topics is [var topic, ..] && topic == Topic) is not { } published)
+        if (logs.Select(static log => RollupAbi.GenesisPublishedEvent(log.Topics, log.Data)?.Packed)
+            .FirstOrDefault(static one => one is not null) is not { } packed)
         {
             throw Unavailable("lacks the event with the genesis file. Add an endpoint with full history to --l1.");
         }
 
-        Bytes packed = new AbiReader(published.Data.Span).Bytes();
         return packed.IsEmpty ? null
             : GenesisPackage.Unpack(packed, Hash)
-            ?? throw Unavailable($"gives no valid genesis file with the hash {Hash}. Try another endpoint, or release.");
+            ?? throw Unavailable(
+                $"gives no valid genesis file with the hash {Hash}. Try another endpoint, or release.");
 
         L1Exception Unavailable(string what) =>
             new(new L1Failure.Unavailable($"Block {PublishedIn} of L1 endpoint {client.Endpoint} {what}"));

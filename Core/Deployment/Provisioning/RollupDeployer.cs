@@ -1,5 +1,6 @@
 using Cloud.Deployment.Governance;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
@@ -74,7 +75,7 @@ public sealed class RollupDeployer
         SenderOutcome? outcome = null;
         foreach (DeploymentStep.Warm step in DeploymentStep.Warming(ringSize))
         {
-            L1Request request = new(rollup, RollupCalls.WarmRing(step.From, step.To));
+            L1Request request = new(rollup, RollupAbi.WarmRing(step.From, step.To));
             outcome = await _sender.SendAsync(request, cancellationToken).ConfigureAwait(false);
             if (outcome is not SenderOutcome.Mined)
             {
@@ -133,7 +134,7 @@ public sealed class RollupDeployer
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The outcome; the committees are in the receipt's events.</returns>
     public Task<SenderOutcome> SetUpEpochAsync(Address rollup, CancellationToken cancellationToken = default) =>
-        _sender.SendAsync(new L1Request(rollup, RollupCalls.SetUpEpoch()), cancellationToken);
+        _sender.SendAsync(new L1Request(rollup, RollupAbi.SetUpEpoch), cancellationToken);
 
     internal static L1Request PartRequest(RollupContracts contracts, RollupPart part, RollupParameters parameters)
     {

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
@@ -144,9 +145,7 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
         }
 
         // From older code the call also records the ring's size, so that it cannot run again with another one.
-        Bytes grow = GrowsRing || !state.Contract.HasRemedies
-            ? RollupCalls.Query("growRing", Former.RingSize)
-            : default;
+        Bytes grow = GrowsRing || !state.Contract.HasRemedies ? RollupAbi.GrowRing(Former.RingSize) : default;
         GovernedChange?[] changes =
         [
             new GovernedChange.UpgradeCore(contracts.Addresses[RollupPart.Core], grow),

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Governance;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -36,38 +37,30 @@ internal sealed record RunningCode(
         IL1Client client, ulong l1ChainId, GovernanceState state, GovernanceDetails details, CancellationToken token)
     {
         PinnedViews views = new(client, state.Calls.Rollup, BlockTag.Of(state.Block), token);
-        RollupContracts contracts = PartsIn(await WordAsync("parts").ConfigureAwait(false), l1ChainId);
-        Bytes delay = await views.CallAsync(new L1Call(
-            contracts.Addresses[RollupPart.Portal], ContractArtifact.Portal.Selector("FINALIZATION_PERIOD_SECONDS")))
-            .ConfigureAwait(false);
-        Bytes judge = await views.CallAsync(new L1Call(
-            contracts.Addresses[RollupPart.AttestationJudge],
-            ContractArtifact.Of(RollupPart.AttestationJudge).Selector("partId")))
-            .ConfigureAwait(false);
-        Bytes genesis = await WordAsync("genesisHash").ConfigureAwait(false);
-        Bytes unbacked = await WordAsync("unbackedEther").ConfigureAwait(false);
-        RollupTips? tips = RollupTips.Read(await WordAsync("tips").ConfigureAwait(false));
-        views.Expect(tips is not null);
+        (Solidity.Links links, Solidity.Modules modules) = await views.ReadAsync(RollupAbi.Parts).ConfigureAwait(false);
+        ulong delay = await views.ReadAsync(links.Portal, PortalAbi.FinalizationPeriodSeconds).ConfigureAwait(false);
+        Hash256 judge = await views.ReadAsync(links.AttestationJudge, AttestationJudgeAbi.PartId).ConfigureAwait(false);
+        (ulong pending, _, _, ulong proven, _) = await views.ReadAsync(RollupAbi.Tips).ConfigureAwait(false);
         RollupParameters parameters = new()
         {
             ChainId = 0,
-            GenesisHash = new AbiReader(genesis.Span).Hash(),
-            GenesisTime = await views.NumberAsync("genesisTime").ConfigureAwait(false),
-            SlotDuration = await CountAsync("slotDuration").ConfigureAwait(false),
-            EpochSlots = await CountAsync("epochSlots").ConfigureAwait(false),
-            CommitteeSize = await CountAsync("committeeSize").ConfigureAwait(false),
-            CommitteeLag = await CountAsync("committeeLag").ConfigureAwait(false),
-            InclusionWindow = await CountAsync("inclusionWindow").ConfigureAwait(false),
+            GenesisHash = await views.ReadAsync(RollupAbi.GenesisHash).ConfigureAwait(false),
+            GenesisTime = await views.ReadAsync(RollupAbi.GenesisTime).ConfigureAwait(false),
+            SlotDuration = (uint)await views.ReadAsync(RollupAbi.SlotDuration).ConfigureAwait(false),
+            EpochSlots = (uint)await views.ReadAsync(RollupAbi.EpochSlots).ConfigureAwait(false),
+            CommitteeSize = (uint)await views.ReadAsync(RollupAbi.CommitteeSize).ConfigureAwait(false),
+            CommitteeLag = (uint)await views.ReadAsync(RollupAbi.CommitteeLag).ConfigureAwait(false),
+            InclusionWindow = (uint)await views.ReadAsync(RollupAbi.InclusionWindow).ConfigureAwait(false),
             ProofWindow = state.ProofWindow,
-            RingSize = await CountAsync("ringSize").ConfigureAwait(false),
-            ExitDelay = await views.NumberAsync("exitDelay").ConfigureAwait(false),
-            ForcedAfter = await CountAsync("forcedAfter").ConfigureAwait(false),
-            CloseDelay = await views.NumberAsync("closeDelay").ConfigureAwait(false),
-            MaxChunks = await CountAsync("maxChunks").ConfigureAwait(false),
-            CallWindow = await CountAsync("callWindow").ConfigureAwait(false),
-            MaxBacklog = await CountAsync("maxBacklog").ConfigureAwait(false),
-            WithdrawalDelay = new AbiReader(delay.Span).UInt64(),
-            UnbackedEther = new AbiReader(unbacked.Span).UInt256(),
+            RingSize = (uint)await views.ReadAsync(RollupAbi.RingSize).ConfigureAwait(false),
+            ExitDelay = await views.ReadAsync(RollupAbi.ExitDelay).ConfigureAwait(false),
+            ForcedAfter = (uint)await views.ReadAsync(RollupAbi.ForcedAfter).ConfigureAwait(false),
+            CloseDelay = await views.ReadAsync(RollupAbi.CloseDelay).ConfigureAwait(false),
+            MaxChunks = (uint)await views.ReadAsync(RollupAbi.MaxChunks).ConfigureAwait(false),
+            CallWindow = (uint)await views.ReadAsync(RollupAbi.CallWindow).ConfigureAwait(false),
+            MaxBacklog = (uint)await views.ReadAsync(RollupAbi.MaxBacklog).ConfigureAwait(false),
+            WithdrawalDelay = delay,
+            UnbackedEther = await views.ReadAsync(RollupAbi.UnbackedEther).ConfigureAwait(false),
             GovernanceDelay = state.Delay,
             MaxPause = state.MaxPause,
             Verifier = details.Verifier,
@@ -84,16 +77,11 @@ internal sealed record RunningCode(
             ShortChallengePeriod = Term(RollupTerm.ShortChallengePeriod),
             StandbyDelay = state.Contract.HasRemedies ? Term(RollupTerm.StandbyDelay) : 0,
         };
-        ulong validators = await views.NumberAsync("activeCount").ConfigureAwait(false);
-        return new RunningCode(
-            parameters, contracts, new AbiReader(judge.Span).Hash(), tips?.PendingNumber - tips?.ProvenNumber ?? 0)
+        ulong validators = await views.ReadAsync(RollupAbi.ActiveCount).ConfigureAwait(false);
+        return new RunningCode(parameters, PartsOf(links, modules, l1ChainId), judge, pending - proven)
         {
-            AwaitsValidators = tips?.PendingNumber == 0 && validators < parameters.MinCommittee,
+            AwaitsValidators = pending == 0 && validators < parameters.MinCommittee,
         };
-
-        Task<Bytes> WordAsync(string function) => views.CallAsync(RollupCalls.Query(function));
-
-        async Task<uint> CountAsync(string function) => (uint)await views.NumberAsync(function).ConfigureAwait(false);
 
         ulong Term(RollupTerm term) => (ulong)details.Terms[term];
     }
@@ -102,19 +90,20 @@ internal sealed record RunningCode(
     internal bool IsOf(ulong chainId) => JudgeId == Keccak256.Hash(
         new AbiTuple().AddBytes("AttestationJudge"u8).Add(chainId).Add(Contracts.Rollup).Encode());
 
-    private static RollupContracts PartsIn(Bytes answer, ulong l1ChainId)
+    private static RollupContracts PartsOf(Solidity.Links links, Solidity.Modules modules, ulong l1ChainId) =>
+        new(l1ChainId)
+       
     {
-        AbiReader reader = new(answer.Span);
-        ImmutableDictionary<RollupPart, Address> addresses = [];
-        foreach (RollupPart part in (RollupPart[])
-        [
-            RollupPart.Rollup, RollupPart.Portal, RollupPart.AttestationJudge, RollupPart.FaultJudge,
-            RollupPart.Governor, .. Modules,
-        ])
-        {
-            addresses = addresses.Add(part, reader.Address());
-        }
-
-        return new RollupContracts(l1ChainId) { Addresses = addresses };
-    }
+                Addresses = ImmutableDictionary<RollupPart, Address>.Empty
+                    .Add(RollupPart.Rollup, links.Rollup)
+                    .Add(RollupPart.Portal, links.Portal)
+                    .Add(RollupPart.AttestationJudge, links.AttestationJudge)
+                    .Add(RollupPart.FaultJudge, links.FaultJudge)
+                    .Add(RollupPart.Governor, links.Governor)
+                    .Add(RollupPart.ValidatorModule, modules.ValidatorModule)
+                    .Add(RollupPart.InboxModule, modules.InboxModule)
+                    .Add(RollupPart.ProofModule, modules.ProofModule)
+                    .Add(RollupPart.EvidenceModule, modules.EvidenceModule)
+                    .Add(RollupPart.GovernanceModule, modules.GovernanceModule),
+            };
 }

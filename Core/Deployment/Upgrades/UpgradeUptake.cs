@@ -1,5 +1,6 @@
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Governance;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -74,6 +75,6 @@ internal static class UpgradeUptake
     }
 
     private static async Task<(ulong, uint)> ReadAsync(PinnedViews views) => (
-        await views.NumberAsync("VERSION").ConfigureAwait(false),
-        (uint)await views.NumberAsync("proofWindow").ConfigureAwait(false));
+        await views.ReadAsync(RollupAbi.Version).ConfigureAwait(false),
+        (uint)await views.ReadAsync(RollupAbi.ProofWindow).ConfigureAwait(false));
 }

@@ -1,9 +1,8 @@
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 
@@ -55,10 +54,8 @@ internal static class RunningGate
         IL1Client l1, GovernanceState state, CancellationToken token)
     {
         PinnedViews views = new(l1, state.Calls.Rollup, BlockTag.Of(state.Block), token);
-        Bytes answer =
-            await views.CallAsync(RollupCalls.Query("registrar")).ConfigureAwait(false);
-        AbiReader reader = new(answer.Span);
-        (Address payer, bool isAdmitted, UInt256 seats) = (reader.Address(), reader.Boolean(), reader.UInt256());
+        (Address payer, bool isAdmitted, UInt256 seats) =
+            await views.ReadAsync(RollupAbi.Registrar).ConfigureAwait(false);
         if (payer.IsZero || isAdmitted)
         {
             return (payer, !payer.IsZero);

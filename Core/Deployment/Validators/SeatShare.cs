@@ -1,5 +1,5 @@
 using Cloud.Deployment.Governance;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -84,7 +84,7 @@ internal sealed record SeatShare(int Seats, int Committee)
         Func<RegisteredValidator[], int, SeatShare> judge, CancellationToken cancellationToken)
     {
         PinnedViews views = new(client, rollup, BlockTag.Latest, cancellationToken);
-        ulong count = await views.NumberAsync("validatorCount").ConfigureAwait(false);
+        ulong count = await views.ReadAsync(RollupAbi.ValidatorCount).ConfigureAwait(false);
         if (count > MaxValidators)
         {
             throw new L1Exception(new L1Failure.Unavailable(
@@ -94,19 +94,17 @@ internal sealed record SeatShare(int Seats, int Committee)
         HashSet<Address> addresses = [.. own];
         for (ulong index = 0; index < count; index++)
         {
-            Bytes word = await views.CallAsync(RollupCalls.Query("validatorAt", index)).ConfigureAwait(false);
-            addresses.Add(new AbiReader(word.Span).Address());
+            addresses.Add(await views.ReadAsync(RollupAbi.ValidatorAt(index)).ConfigureAwait(false));
         }
 
-        List<RegisteredValidator?> all = [];
+        List<RegisteredValidator> all = [];
         foreach (Address address in addresses)
         {
-            Bytes answer = await views.CallAsync(RollupCalls.Query("validators", address)).ConfigureAwait(false);
-            all.Add(RegisteredValidator.Read(address, answer.Span));
+            all.Add(await RegisteredValidator.ReadAsync(client, rollup, address, cancellationToken)
+                .ConfigureAwait(false));
         }
 
-        views.Expect(!all.Contains(null));
-        int size = (int)Math.Min(await views.NumberAsync("committeeSize").ConfigureAwait(false), int.MaxValue);
-        return judge([.. all.OfType<RegisteredValidator>()], size);
+        int size = (int)Math.Min(await views.ReadAsync(RollupAbi.CommitteeSize).ConfigureAwait(false), int.MaxValue);
+        return judge([.. all], size);
     }
 }

@@ -1,5 +1,5 @@
 using Cloud.Deployment.Governance;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -53,18 +53,17 @@ internal sealed record ValidatorDuties(RegisteredValidator Validator, DateTimeOf
         // The set-up that removed it drew the first committee without it, which serves a lag later. The last slot
         // before that may be signed until its inclusion window ends.
         PinnedViews views = new(client, rollup, BlockTag.Latest, token);
-        ulong lag = await views.NumberAsync("committeeLag").ConfigureAwait(false);
-        ulong epoch = await views.NumberAsync("epochSlots").ConfigureAwait(false);
-        ulong window = await views.NumberAsync("inclusionWindow").ConfigureAwait(false);
-        ulong slot = await views.NumberAsync("slotDuration").ConfigureAwait(false);
-        ulong delay = await views.NumberAsync("exitDelay").ConfigureAwait(false);
+        ulong lag = await views.ReadAsync(RollupAbi.CommitteeLag).ConfigureAwait(false);
+        ulong epoch = await views.ReadAsync(RollupAbi.EpochSlots).ConfigureAwait(false);
+        ulong window = await views.ReadAsync(RollupAbi.InclusionWindow).ConfigureAwait(false);
+        ulong slot = await views.ReadAsync(RollupAbi.SlotDuration).ConfigureAwait(false);
+        ulong delay = await views.ReadAsync(RollupAbi.ExitDelay).ConfigureAwait(false);
         ulong seconds = ((lag * epoch) + window) * slot;
 
         ulong from = await FindFirstAsync(client, head, seconds, token).ConfigureAwait(false);
-        Hash256[] topics =
-            [ContractArtifact.Rollup.Topic("ValidatorRemoved"), new(new AbiTuple().Add(validator.Address).Encode())];
-        L1Log? removal = (await client.GetLogsAsync(new(rollup, from, head.Number), token)
-            .ConfigureAwait(false)).LastOrDefault(log => log.Topics.SequenceEqual(topics));
+        L1Log? removal = (await client.GetLogsAsync(new(rollup, from, head.Number), token).ConfigureAwait(false))
+            .LastOrDefault(log =>
+                RollupAbi.ValidatorRemovedEvent(log.Topics, log.Data)?.Validator == validator.Address);
 
         // Only the event has the time. An upgrade can make the delay longer, so the unlock gives the earliest one.
         ulong unlock = (ulong)validator.WithdrawableAt!.Value.ToUnixTimeSeconds();
@@ -78,12 +77,11 @@ internal sealed record ValidatorDuties(RegisteredValidator Validator, DateTimeOf
         IL1Client client, Address rollup, CancellationToken token)
     {
         PinnedViews views = new(client, rollup, BlockTag.Latest, token);
-        RollupTips? tips = RollupTips.Read(await views.CallAsync(RollupCalls.Query("tips")).ConfigureAwait(false));
-        views.Expect(tips is not null);
-        ulong genesis = await views.NumberAsync("genesisTime").ConfigureAwait(false);
-        ulong window = await views.NumberAsync("inclusionWindow").ConfigureAwait(false);
-        ulong slot = await views.NumberAsync("slotDuration").ConfigureAwait(false);
-        return TimeOf(genesis + ((tips!.PendingSlot + 1 + window) * slot));
+        ulong posted = (await views.ReadAsync(RollupAbi.Tips).ConfigureAwait(false)).PendingSlot;
+        ulong genesis = await views.ReadAsync(RollupAbi.GenesisTime).ConfigureAwait(false);
+        ulong window = await views.ReadAsync(RollupAbi.InclusionWindow).ConfigureAwait(false);
+        ulong slot = await views.ReadAsync(RollupAbi.SlotDuration).ConfigureAwait(false);
+        return TimeOf(genesis + ((posted + 1 + window) * slot));
     }
 
     /// <summary>The first block that is less than so many seconds older than the head.</summary>

@@ -1,5 +1,7 @@
+using Cloud.Deployment.Governance;
 using Cloud.Deployment.Provisioning;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -22,8 +24,9 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
     /// <param name="validator">Its address.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The validator.</returns>
-    public Task<RegisteredValidator> FindAsync(Address validator, CancellationToken cancellationToken =
-        default) => RegisteredValidator.ReadAsync(client, rollup, validator, cancellationToken);
+    public Task<RegisteredValidator> FindAsync(
+        Address validator, CancellationToken cancellationToken = default) =>
+        RegisteredValidator.ReadAsync(client, rollup, validator, cancellationToken);
 
     /// <summary>Reads the payer's balance.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -34,13 +37,8 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
     /// <summary>What the contract wants as the stake of a new validator.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Wei.</returns>
-    public async Task<UInt256> GetStakeAsync(CancellationToken cancellationToken = default)
-    {
-        L1Call call = new(rollup, RollupCalls.Query("requiredStake"));
-        CallOutcome answer = await client.CallAsync(call, BlockTag.Latest, cancellationToken).ConfigureAwait(false);
-        return answer is CallOutcome.Returned { Data: { Length: 32 } data } ? UInt256.FromBigEndian(data.Span)
-            : throw new L1Exception(new L1Failure.WrongVersion(rollup, RollupCalls.Version, null));
-    }
+    public Task<UInt256> GetStakeAsync(CancellationToken cancellationToken = default) =>
+        new PinnedViews(client, rollup, BlockTag.Latest, cancellationToken).ReadAsync(RollupAbi.RequiredStake);
 
     /// <summary>Registers a validator with its stake.</summary>
     /// <param name="validator">Its key.</param>
@@ -115,18 +113,13 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
         ExitAsync(validator, needsSpare: false, cancellationToken);
 
     /// <summary>A rollup without governance has no allow-list, and so no answer.</summary>
-    private async Task<bool> MayRegisterAsync(Address validator, CancellationToken cancellationToken)
-    {
-        Bytes call = new AbiTuple().Add(Payer).Add(validator)
-            .EncodeCall(ContractArtifact.Rollup.Selector("mayRegister").Span);
-        return await ContractWord.ReadAsync(client, rollup, call, cancellationToken)
-            .ConfigureAwait(false) is not { IsZero: true };
-    }
+    private async Task<bool> MayRegisterAsync(Address validator, CancellationToken token) =>
+        await client.ViewAsync(rollup, RollupAbi.MayRegister(Payer, validator), token).ConfigureAwait(false) != false;
 
     private Task<ValidatorOutcome> ExitAsync(
         Address validator, bool needsSpare, CancellationToken cancellationToken) => ChangeAsync(
         validator,
-        RollupCalls.RequestExit(validator),
+        RollupAbi.RequestExit(validator),
         (found, _) => found.Status switch
         {
             RegistrationStatus.Active => found.Withdrawer == Payer ? null : ValidatorRefusal.OthersWithdraw,
@@ -142,7 +135,7 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
     /// <returns>What became of it.</returns>
     public Task<ValidatorOutcome> WithdrawAsync(Address validator, CancellationToken cancellationToken = default) => ChangeAsync(
         validator,
-        RollupCalls.WithdrawStake(validator),
+        RollupAbi.WithdrawStake(validator),
         static (found, now) => found.WithdrawableAt is not { } at ? ValidatorRefusal.HasNotLeft : at > now ? ValidatorRefusal.IsTooEarly : null,
         needsSpare: false,
         cancellationToken);

@@ -1,5 +1,5 @@
 using Cloud.Deployment.Governance;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -25,14 +25,15 @@ internal sealed record ValidatorSetSize(ulong Validators, ulong Floor)
         IL1Client client, Address rollup, ulong block, ulong most, CancellationToken cancellationToken)
     {
         PinnedViews views = new(client, rollup, BlockTag.Of(block), cancellationToken);
-        ulong floor = !ContractVersions.Of(await views.NumberAsync("VERSION").ConfigureAwait(false)).IsGoverned
-            ? await views.NumberAsync("committeeSize").ConfigureAwait(false)
-            : await views.NumberAsync("term", (ulong)RollupTerm.MinCommittee).ConfigureAwait(false);
-        ulong count = await views.NumberAsync("validatorCount").ConfigureAwait(false);
-        ulong changes = await views.NumberAsync("pendingChanges").ConfigureAwait(false);
+        ulong floor = !ContractVersions.Of(await views.ReadAsync(RollupAbi.Version).ConfigureAwait(false)).IsGoverned
+            ? await views.ReadAsync(RollupAbi.CommitteeSize).ConfigureAwait(false)
+            : (ulong)await views.ReadAsync(RollupAbi.Term((ulong)RollupTerm.MinCommittee)).ConfigureAwait(false);
+        ulong count = await views.ReadAsync(RollupAbi.ValidatorCount).ConfigureAwait(false);
+        ulong changes = await views.ReadAsync(RollupAbi.PendingChanges).ConfigureAwait(false);
         if (changes > 0 && count > most)
         {
-            throw new L1Exception(new L1Failure.Unavailable($"The set has more than the {most} validators that are read."));
+            throw new L1Exception(
+                new L1Failure.Unavailable($"The set has more than the {most} validators that are read."));
         }
 
         // The contract does not list its queue. Exits show in the members' statuses, and the other changes are joins.
@@ -40,8 +41,7 @@ internal sealed record ValidatorSetSize(ulong Validators, ulong Floor)
         ulong exits = 0;
         for (ulong index = 0; index < count && exits < changes; index++)
         {
-            Bytes word = await views.CallAsync(RollupCalls.Query("validatorAt", index)).ConfigureAwait(false);
-            Address member = new AbiReader(word.Span).Address();
+            Address member = await views.ReadAsync(RollupAbi.ValidatorAt(index)).ConfigureAwait(false);
             RegisteredValidator validator =
                 await RegisteredValidator.ReadAsync(client, rollup, member, cancellationToken).ConfigureAwait(false);
 

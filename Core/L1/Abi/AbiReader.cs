@@ -1,7 +1,15 @@
+using System.Buffers.Binary;
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Abi;
+
+/// <summary>Reads one value, or several in their order.</summary>
+internal delegate T AbiDecoder<out T>(ref AbiReader reader);
+
+/// <summary>Reads an event from its indexed values and its data.</summary>
+internal delegate T AbiEventDecoder<out T>(ref AbiReader indexed, ref AbiReader data);
 
 /// <summary>Reads an ABI encoding value by value. After the first value that is not there or out of range every further one is refused too; see <see cref="Failed"/>.</summary>
 public ref struct AbiReader
@@ -71,9 +79,39 @@ public ref struct AbiReader
         return Failed ? default : Protocol.Primitives.Bytes.CopyOf(tail[..length]);
     }
 
-    /// <summary>Reads an array of addresses.</summary>
-    /// <returns>Empty after a failure.</returns>
-    public ImmutableArray<Address> Addresses()
+    /// <summary>Reads a tuple; null where a value is missing or out of range.</summary>
+    internal static T? Read<T>(ReadOnlySpan<byte> data, AbiDecoder<T> decode)
+        where T : struct
+    {
+        AbiReader reader = new(data);
+        T value = decode(ref reader);
+        return reader.Failed ? null : value;
+    }
+
+    /// <summary>Reads the arguments of a call; null where it is malformed, or calls another function.</summary>
+    internal static T? ReadCall<T>(Bytes call, uint selector, AbiDecoder<T> decode)
+        where T : struct =>
+        BinaryPrimitives.TryReadUInt32BigEndian(call.Span, out uint called) && called == selector
+            ? Read(call.Span[sizeof(uint)..], decode)
+            : null;
+
+    /// <summary>Reads an event; null where the log is malformed, or has another topic.</summary>
+    internal static T? ReadEvent<T>(ImmutableArray<Hash256> topics, Bytes data, Hash256 topic, AbiEventDecoder<T> decode)
+        where T : struct
+    {
+        if (topics.IsDefaultOrEmpty || topics[0] != topic)
+        {
+            return null;
+        }
+
+        AbiReader indexed = new(MemoryMarshal.AsBytes(topics.AsSpan()[1..]));
+        AbiReader rest = new(data.Span);
+        T value = decode(ref indexed, ref rest);
+        return indexed.Failed || rest.Failed ? null : value;
+    }
+
+    /// <summary>Reads an array; empty after a failure.</summary>
+    internal ImmutableArray<T> Array<T>(AbiDecoder<T> element)
     {
         ReadOnlySpan<byte> tail = Tail(out int count);
         Failed |= count > tail.Length / Word;
@@ -83,14 +121,25 @@ public ref struct AbiReader
         }
 
         AbiReader reader = new(tail);
-        ImmutableArray<Address>.Builder list = ImmutableArray.CreateBuilder<Address>(count);
+        ImmutableArray<T>.Builder list = ImmutableArray.CreateBuilder<T>(count);
         for (int i = 0; i < count; i++)
         {
-            list.Add(reader.Address());
+            list.Add(element(ref reader));
         }
 
         Failed = reader.Failed;
         return Failed ? [] : list.MoveToImmutable();
+    }
+
+    /// <summary>Reads a tuple that has a value of dynamic size, and therefore stands at an offset.</summary>
+    internal T Dynamic<T>(AbiDecoder<T> tuple)
+    {
+        ulong offset = UInt64();
+        Failed |= offset > (ulong)_data.Length;
+        AbiReader reader = new(Failed ? default : _data[(int)offset..]);
+        T value = tuple(ref reader);
+        Failed |= reader.Failed;
+        return value;
     }
 
     private ReadOnlySpan<byte> Tail(out int length)

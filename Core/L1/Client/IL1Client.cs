@@ -120,8 +120,8 @@ public interface IL1Client
     /// <param name="contract">The contract.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The events in order; null where the node has no such block any more.</returns>
-    Task<ImmutableArray<L1Log>?> GetLogsAsync(L1Block block, Address contract, CancellationToken cancellationToken =
-        default);
+    Task<ImmutableArray<L1Log>?> GetLogsAsync(
+        L1Block block, Address contract, CancellationToken cancellationToken = default);
 
     /// <summary>What the endpoints that are not in use give as events of one kind. Nothing of it is checked.</summary>
     /// <param name="filter">Contract and range.</param>
@@ -143,8 +143,8 @@ public interface IL1Client
     /// <param name="block">Hash of its block.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The transaction; null where the node has no such block, or the block no such transaction.</returns>
-    Task<L1TransactionData?> GetTransactionAsync(Hash256 transaction, Hash256 block, CancellationToken cancellationToken =
-        default) =>
+    Task<L1TransactionData?> GetTransactionAsync(
+        Hash256 transaction, Hash256 block, CancellationToken cancellationToken = default) =>
         GetTransactionAsync(transaction, cancellationToken);
 
     /// <summary>The schedule of L1's blob parameters (EIP-7910, EIP-7892).</summary>

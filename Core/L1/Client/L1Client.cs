@@ -76,8 +76,8 @@ public sealed class L1Client : IL1Client
         AskAsync("eth_getTransactionCount", [account.ToString(), block.Text], Json.ULong, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<UInt256> GetBalanceAsync(Address account, BlockTag block, CancellationToken cancellationToken =
-        default) =>
+    public Task<UInt256> GetBalanceAsync(
+        Address account, BlockTag block, CancellationToken cancellationToken = default) =>
         AskAsync("eth_getBalance", [account.ToString(), block.Text], Json.Quantity, cancellationToken);
 
     /// <inheritdoc/>
@@ -156,8 +156,8 @@ public sealed class L1Client : IL1Client
         AskOptionalAsync("eth_getTransactionReceipt", [transaction.ToString()], Json.Receipt, cancellationToken);
 
     /// <inheritdoc/>
-    public async Task<ImmutableArray<L1Log>> GetLogsAsync(LogFilter filter, CancellationToken cancellationToken =
-        default)
+    public async Task<ImmutableArray<L1Log>> GetLogsAsync(
+        LogFilter filter, CancellationToken cancellationToken = default)
     {
         ImmutableArray<L1Log>.Builder all = ImmutableArray.CreateBuilder<L1Log>();
         for (ulong from = filter.From; from <= filter.To;)
@@ -214,8 +214,8 @@ public sealed class L1Client : IL1Client
     }
 
     /// <inheritdoc/>
-    public async Task<ImmutableArray<L1Log>?> GetLogsAsync(L1Block block, Address contract, CancellationToken cancellationToken =
-        default)
+    public async Task<ImmutableArray<L1Log>?> GetLogsAsync(
+        L1Block block, Address contract, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(block);
         if (!block.LogsBloom.MayContain(Address.AsSpan(in contract)))
@@ -271,13 +271,13 @@ public sealed class L1Client : IL1Client
     }
 
     /// <inheritdoc/>
-    public Task<L1TransactionData?> GetTransactionAsync(Hash256 transaction, CancellationToken cancellationToken =
-        default) =>
+    public Task<L1TransactionData?> GetTransactionAsync(
+        Hash256 transaction, CancellationToken cancellationToken = default) =>
         AskOptionalAsync("eth_getTransactionByHash", [transaction.ToString()], Json.Transaction, cancellationToken);
 
     /// <inheritdoc/>
-    public async Task<L1TransactionData?> GetTransactionAsync(Hash256 transaction, Hash256 block, CancellationToken cancellationToken =
-        default)
+    public async Task<L1TransactionData?> GetTransactionAsync(
+        Hash256 transaction, Hash256 block, CancellationToken cancellationToken = default)
     {
         try
         {

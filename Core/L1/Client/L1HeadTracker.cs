@@ -66,7 +66,8 @@ public sealed class L1HeadTracker
         {
             if (newest < final && (Math.Abs(AgeOf(top, now)) > ServerHead.MaxAge || MayBeAncestor(top, now)))
             {
-                throw new L1Exception(new L1Failure.Behind(_client.Endpoint, $"at block {newest}, below the final block {final}"));
+                throw new L1Exception(
+                    new L1Failure.Behind(_client.Endpoint, $"at block {newest}, below the final block {final}"));
             }
 
             NewestNumber = newest;
@@ -100,7 +101,8 @@ public sealed class L1HeadTracker
             L1Block? below = await _client.GetBlockAsync(block.ParentHash, cancellationToken).ConfigureAwait(false);
             if (below is null || below.Hash != block.ParentHash || below.Number + 1 != block.Number)
             {
-                throw new L1Exception(new L1Failure.Lie(_client.Endpoint, $"block {block.Number} has no parent {block.ParentHash}"));
+                throw new L1Exception(
+                    new L1Failure.Lie(_client.Endpoint, $"block {block.Number} has no parent {block.ParentHash}"));
             }
 
             block = below;

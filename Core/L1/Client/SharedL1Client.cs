@@ -41,16 +41,19 @@ public sealed class SharedL1Client(L1Client client, TimeSpan freshness, TimeProv
         ((IL1Client)client).Report(chainTime);
 
     /// <inheritdoc/>
-    public Task<ulong> GetChainIdAsync(CancellationToken cancellationToken =
-        default) => client.GetChainIdAsync(cancellationToken);
+    public Task<ulong> GetChainIdAsync(
+        CancellationToken cancellationToken = default) =>
+        client.GetChainIdAsync(cancellationToken);
 
     /// <inheritdoc/>
-    public Task<ulong> GetNonceAsync(Address account, BlockTag block, CancellationToken cancellationToken =
-        default) => client.GetNonceAsync(account, block, cancellationToken);
+    public Task<ulong> GetNonceAsync(
+        Address account, BlockTag block, CancellationToken cancellationToken = default) =>
+        client.GetNonceAsync(account, block, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<UInt256> GetBalanceAsync(Address account, BlockTag block, CancellationToken cancellationToken =
-        default) => client.GetBalanceAsync(account, block, cancellationToken);
+    public Task<UInt256> GetBalanceAsync(
+        Address account, BlockTag block, CancellationToken cancellationToken = default) =>
+        client.GetBalanceAsync(account, block, cancellationToken);
 
     /// <inheritdoc/>
     public Task<Hash256> GetStorageAsync(
@@ -58,16 +61,19 @@ public sealed class SharedL1Client(L1Client client, TimeSpan freshness, TimeProv
         client.GetStorageAsync(account, slot, block, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<Bytes> GetCodeAsync(Address account, BlockTag block, CancellationToken cancellationToken =
-        default) => client.GetCodeAsync(account, block, cancellationToken);
+    public Task<Bytes> GetCodeAsync(
+        Address account, BlockTag block, CancellationToken cancellationToken = default) =>
+        client.GetCodeAsync(account, block, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<CallOutcome> CallAsync(L1Call call, BlockTag block, CancellationToken cancellationToken =
-        default) => client.CallAsync(call, block, cancellationToken);
+    public Task<CallOutcome> CallAsync(
+        L1Call call, BlockTag block, CancellationToken cancellationToken = default) =>
+        client.CallAsync(call, block, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<ulong> EstimateGasAsync(L1Call call, CancellationToken cancellationToken =
-        default) => client.EstimateGasAsync(call, cancellationToken);
+    public Task<ulong> EstimateGasAsync(
+        L1Call call, CancellationToken cancellationToken = default) =>
+        client.EstimateGasAsync(call, cancellationToken);
 
     /// <inheritdoc/>
     public Task<UInt256> GetPriorityFeeAsync(CancellationToken cancellationToken = default) =>
@@ -78,24 +84,28 @@ public sealed class SharedL1Client(L1Client client, TimeSpan freshness, TimeProv
         _fees.AskAsync("blob", () => client.GetBlobBaseFeeAsync(CancellationToken.None), cancellationToken);
 
     /// <inheritdoc/>
-    public Task<SendOutcome> SendAsync(ReadOnlyMemory<byte> raw, CancellationToken cancellationToken =
-        default) => client.SendAsync(raw, cancellationToken);
+    public Task<SendOutcome> SendAsync(
+        ReadOnlyMemory<byte> raw, CancellationToken cancellationToken = default) =>
+        client.SendAsync(raw, cancellationToken);
 
     /// <inheritdoc/>
     public Task SendToOthersAsync(IReadOnlyList<Bytes> raws, CancellationToken cancellationToken = default) =>
         client.SendToOthersAsync(raws, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<L1Receipt?> GetReceiptAsync(Hash256 transaction, CancellationToken cancellationToken =
-        default) => client.GetReceiptAsync(transaction, cancellationToken);
+    public Task<L1Receipt?> GetReceiptAsync(
+        Hash256 transaction, CancellationToken cancellationToken = default) =>
+        client.GetReceiptAsync(transaction, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<ImmutableArray<L1Log>> GetLogsAsync(LogFilter filter, CancellationToken cancellationToken =
-        default) => client.GetLogsAsync(filter, cancellationToken);
+    public Task<ImmutableArray<L1Log>> GetLogsAsync(
+        LogFilter filter, CancellationToken cancellationToken = default) =>
+        client.GetLogsAsync(filter, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<L1Logs> GetFirstLogsAsync(LogFilter filter, CancellationToken cancellationToken =
-        default) => client.GetFirstLogsAsync(filter, cancellationToken);
+    public Task<L1Logs> GetFirstLogsAsync(
+        LogFilter filter, CancellationToken cancellationToken = default) =>
+        client.GetFirstLogsAsync(filter, cancellationToken);
 
     /// <inheritdoc/>
     public Task<ImmutableArray<L1Log>?> GetLogsAsync(
@@ -108,16 +118,17 @@ public sealed class SharedL1Client(L1Client client, TimeSpan freshness, TimeProv
         client.GetOthersLogsAsync(filter, topic, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<L1TransactionData?> GetTransactionAsync(Hash256 transaction, CancellationToken cancellationToken =
-        default) =>
+    public Task<L1TransactionData?> GetTransactionAsync(
+        Hash256 transaction, CancellationToken cancellationToken = default) =>
         client.GetTransactionAsync(transaction, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<L1TransactionData?> GetTransactionAsync(Hash256 transaction, Hash256 block, CancellationToken cancellationToken =
-        default) =>
+    public Task<L1TransactionData?> GetTransactionAsync(
+        Hash256 transaction, Hash256 block, CancellationToken cancellationToken = default) =>
         client.GetTransactionAsync(transaction, block, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<BlobSchedule> GetBlobScheduleAsync(CancellationToken cancellationToken =
-        default) => client.GetBlobScheduleAsync(cancellationToken);
+    public Task<BlobSchedule> GetBlobScheduleAsync(
+        CancellationToken cancellationToken = default) =>
+        client.GetBlobScheduleAsync(cancellationToken);
 }

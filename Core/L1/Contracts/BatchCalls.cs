@@ -1,4 +1,4 @@
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 
@@ -16,12 +16,11 @@ public static class BatchCalls
     {
         ArgumentNullException.ThrowIfNull(batch);
         ArgumentNullException.ThrowIfNull(locked);
-        return new AbiTuple()
-            .Add(parentBlobsHash)
-            .AddBytes(batch.Earlier.Span)
-            .AddBytes(RollupCalls.DataOfCall(batch.Last.Header.Encode(), batch.Last.DepositCount, locked.Committee))
-            .Add(locked.Encode())
-            .EncodeCall(ContractArtifact.Rollup.Selector("proposeBatch").Span);
+        return RollupAbi.ProposeBatch(
+            parentBlobsHash,
+            batch.Earlier,
+            RollupCalls.DataOfCall(batch.Last.Header.Encode(), batch.Last.DepositCount, locked.Committee),
+            locked.ToAbi());
     }
 
     /// <summary>The parents that calldata gives a checkpoint inside a batch; none where it does not list it.</summary>

@@ -1,4 +1,4 @@
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -28,33 +28,29 @@ public sealed record CheckpointLock(Committee Committee, BlobAttestations Votes,
     private const int BytesBehindHeader = 41;
 
     /// <summary>The encoding of a call without a lock.</summary>
-    internal static AbiTuple None { get; } = AddQuorum(new AbiTuple(), [], 0, []).AddBytes([]).AddArray(new AbiTuple());
+    internal static Solidity.Lock None => new([], default, default, default, []);
 
-    /// <summary>Appends the fields that a lock and a certificate share: members, signers and signatures.</summary>
-    internal static AbiTuple AddQuorum(
-        AbiTuple fields, IEnumerable<Address> committee, UInt128 signers, IReadOnlyList<CompactSignature> signatures)
+    internal static UInt256 SignersOf(BlobAttestations votes) =>
+        new((ulong)votes.Signers, (ulong)(votes.Signers >> 64), 0, 0);
+
+    internal static Bytes SignaturesOf(BlobAttestations votes)
     {
-        AbiTuple members = new();
-        foreach (Address member in committee)
+        byte[] packed = new byte[votes.Signatures.Length * CompactSignature.Length];
+        for (int i = 0; i < votes.Signatures.Length; i++)
         {
-            members.Add(member);
+            votes.Signatures[i].CopyTo(packed.AsSpan(i * CompactSignature.Length));
         }
 
-        byte[] packed = new byte[signatures.Count * CompactSignature.Length];
-        for (int i = 0; i < signatures.Count; i++)
-        {
-            signatures[i].CopyTo(packed.AsSpan(i * CompactSignature.Length));
-        }
-
-        return fields.AddArray(members).Add(new UInt256((ulong)signers, (ulong)(signers >> 64), 0, 0)).AddBytes(packed);
+        return packed;
     }
 
-    internal AbiTuple Encode()
+    internal Solidity.Lock ToAbi()
     {
-        AbiTuple fields = AddQuorum(new AbiTuple(), Committee.Members, Votes.Signers, Votes.Signatures);
-        return Replaced is { } replaced
-            ? fields.AddBytes([.. replaced.Header.Encode(), .. new byte[BytesBehindHeader]])
-                .AddArray(new AbiTuple().Add(replaced.Tip.Encode()).Add(replaced.Below.Encode()))
-            : fields.AddBytes([]).AddArray(new AbiTuple());
+        Solidity.Lock plain = new(Committee.Members, SignersOf(Votes), SignaturesOf(Votes), default, []);
+        return Replaced is not { } replaced ? plain : plain with
+        {
+            Replaced = (byte[])[.. replaced.Header.Encode(), .. new byte[BytesBehindHeader]],
+            Records = [replaced.Tip.ToAbi(), replaced.Below.ToAbi()],
+        };
     }
 }

@@ -1,4 +1,5 @@
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
@@ -42,6 +43,8 @@ public sealed record CheckpointRecord(Hash256 PayloadHash, Hash256 BlobsHash, ul
     /// <summary>The word in the ring.</summary>
     /// <returns>Keccak-256 of the ABI encoding.</returns>
     public Hash256 Hash() => Keccak256.Hash(Encode().Encode());
+
+    internal Solidity.Checkpoint ToAbi() => new(PayloadHash, BlobsHash, Slot, DepositCount);
 
     internal AbiTuple Encode() => new AbiTuple().Add(PayloadHash).Add(BlobsHash).Add(Slot).Add(DepositCount);
 }

@@ -1,3 +1,4 @@
+using Cloud.L1.Bindings;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Contracts;
@@ -6,4 +7,7 @@ namespace Cloud.L1.Contracts;
 /// <param name="PayloadHash">What it says.</param>
 /// <param name="Signature">The validator's signature.</param>
 /// <param name="BlobsHash">Of publications; zero for others.</param>
-public sealed record EquivocatingMessage(Hash256 PayloadHash, CompactSignature Signature, Hash256 BlobsHash = default);
+public sealed record EquivocatingMessage(Hash256 PayloadHash, CompactSignature Signature, Hash256 BlobsHash = default)
+{
+    internal Solidity.SignedMessage ToAbi() => new(PayloadHash, BlobsHash, Signature.R, Signature.Vs);
+}

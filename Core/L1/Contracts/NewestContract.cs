@@ -1,4 +1,5 @@
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Committees;
@@ -49,8 +50,7 @@ internal record NewestContract(ulong Version) : IRollupContract
         return RollupCalls.SubmitProof(number, last, following, proof.Span, committee, attestations);
     }
 
-    public virtual Bytes Veto(ulong number, Hash256 checkpoint) =>
-        new AbiTuple().Add(number).Add(checkpoint).EncodeCall(ContractArtifact.Rollup.Selector("vetoAt").Span);
+    public virtual Bytes Veto(ulong number, Hash256 checkpoint) => RollupAbi.VetoAt(number, checkpoint);
 
     public virtual Task<Hash256> FindUnlistedCallAsync(
         IL1Client client,

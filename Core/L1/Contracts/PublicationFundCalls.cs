@@ -1,4 +1,5 @@
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 
@@ -13,7 +14,9 @@ public static class PublicationFundCalls
     /// <param name="lateShare">Part of it for who posted the checkpoint with its lock, in basis points.</param>
     /// <returns>Creation code and arguments.</returns>
     public static Bytes Creation(in Address rollup, in UInt256 reward, ushort lateShare) =>
-        (byte[])[.. ContractArtifact.PublicationFund.CreationCode.Span, .. new AbiTuple().Add(rollup).Add(reward).Add(lateShare).Encode()];
+        (byte[])[
+            .. ContractArtifact.PublicationFund.CreationCode.Span,
+            .. PublicationFundAbi.Constructor(rollup, reward, lateShare).Span];
 
     /// <summary>Has who posted a checkpoint paid.</summary>
     /// <param name="number">Number of the checkpoint, which is proven.</param>
@@ -24,12 +27,6 @@ public static class PublicationFundCalls
     {
         ArgumentNullException.ThrowIfNull(checkpoint);
         ArgumentNullException.ThrowIfNull(committee);
-        AbiTuple members = new();
-        foreach (Address member in committee.Members)
-        {
-            members.Add(member);
-        }
-
-        return new AbiTuple().Add(number).Add(checkpoint.Encode()).Add(committee.Seed).AddArray(members).EncodeCall(ContractArtifact.PublicationFund.Selector("claim").Span);
+        return PublicationFundAbi.Claim(number, checkpoint.ToAbi(), committee.Seed, committee.Members);
     }
 }

@@ -1,4 +1,4 @@
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Inputs;
@@ -20,8 +20,8 @@ public sealed record RegisteredValidator(Address Address, Address Withdrawer, UI
     /// <param name="validator">Its address.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The validator, with <see cref="RegistrationStatus.None"/> for a stranger.</returns>
-    public static Task<RegisteredValidator> ReadAsync(IL1Client client, Address rollup, Address validator, CancellationToken cancellationToken =
-        default) =>
+    public static Task<RegisteredValidator> ReadAsync(
+        IL1Client client, Address rollup, Address validator, CancellationToken cancellationToken = default) =>
         ReadAtAsync(client, rollup, validator, BlockTag.Latest, cancellationToken);
 
     /// <summary>Reads one from a block whose state L1 still has.</summary>
@@ -29,9 +29,8 @@ public sealed record RegisteredValidator(Address Address, Address Withdrawer, UI
         IL1Client client, Address rollup, Address validator, BlockTag block, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(client);
-        L1Call call = new(rollup, RollupCalls.Query("validators", validator));
-        CallOutcome outcome = await client.CallAsync(call, block, cancellationToken).ConfigureAwait(false);
-        return outcome is CallOutcome.Returned returned && Read(validator, returned.Data.Span) is { } read
+        return await client.ViewAsync(rollup, RollupAbi.Validators(validator), block, cancellationToken)
+            .ConfigureAwait(false) is { } entry && Of(validator, entry) is { } read
             ? read
             : throw new L1Exception(new L1Failure.WrongVersion(rollup, RollupCalls.Version, null));
     }
@@ -47,18 +46,18 @@ public sealed record RegisteredValidator(Address Address, Address Withdrawer, UI
         _ => "leaves the set in the next epoch",
     };
 
-    internal static RegisteredValidator? Read(in Address address, ReadOnlySpan<byte> data)
+    /// <summary>Null where the contract's entry cannot be true.</summary>
+    internal static RegisteredValidator? Of(
+        Address address, (Address Withdrawer, UInt256 Stake, ulong Position, ulong WithdrawableAt, ulong Status) entry)
     {
-        AbiReader reader = new(data);
-        Address withdrawer = reader.Address();
-        UInt256 stake = reader.UInt256();
+        if (entry.Status > (ulong)RegistrationStatus.Exiting
+            || entry.WithdrawableAt > (ulong)DateTimeOffset.MaxValue.ToUnixTimeSeconds())
+        {
+            return null;
+        }
 
-        // Its place in the set.
-        _ = reader.UInt64();
-        ulong withdrawableAt = reader.UInt64();
-        ulong status = reader.UInt64();
-        return reader.Failed || status > (ulong)RegistrationStatus.Exiting || withdrawableAt > (ulong)DateTimeOffset.MaxValue.ToUnixTimeSeconds()
-            ? null
-            : new RegisteredValidator(address, withdrawer, stake, (RegistrationStatus)status, withdrawableAt == 0 ? null : DateTimeOffset.FromUnixTimeSeconds((long)withdrawableAt));
+        DateTimeOffset? withdrawableAt =
+            entry.WithdrawableAt == 0 ? null : DateTimeOffset.FromUnixTimeSeconds((long)entry.WithdrawableAt);
+        return new(address, entry.Withdrawer, entry.Stake, (RegistrationStatus)entry.Status, withdrawableAt);
     }
 }

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -12,16 +12,8 @@ internal static class RepairCalls
     /// <summary>Posts the data of a checkpoint again.</summary>
     /// <param name="number">The checkpoint.</param>
     /// <param name="parts">Versioned hashes of the blobs that were posted ahead, by transaction.</param>
-    internal static Bytes Mend(ulong number, IEnumerable<ImmutableArray<Hash256>> parts)
-    {
-        AbiTuple lists = new();
-        foreach (ImmutableArray<Hash256> part in parts)
-        {
-            lists.AddBytes([.. part.SelectMany(static hash => hash.ToArray())]);
-        }
-
-        return new AbiTuple().Add(number).AddArray(lists).EncodeCall(ContractArtifact.Rollup.Selector("mend").Span);
-    }
+    internal static Bytes Mend(ulong number, IEnumerable<ImmutableArray<Hash256>> parts) =>
+        RollupAbi.Mend(number, parts.Select(static part => RollupCalls.Packed(part)));
 
     /// <summary>Removes a checkpoint to which the provers have objected on L1, and all that follow it.</summary>
     /// <param name="number">The checkpoint.</param>
@@ -31,14 +23,12 @@ internal static class RepairCalls
     /// <param name="committee">The committee of that slot.</param>
     internal static Bytes Drop(
         ulong number, CheckpointRecord wrong, CheckpointRecord parent, LockCertificate rival, Committee committee) =>
-        new AbiTuple()
-            .Add(number)
-            .Add(rival.Data!.Blobs.Hash)
-            .AddBytes(RollupCalls.DataOfCall(rival.Checkpoint.Encode(), depositCount: 0, committee))
-            .Add((CheckpointLock.Of(rival, committee) with { Replaced = new(rival.Checkpoint, wrong, parent) })
-                .Encode())
-            .AddBytes([])
-            .EncodeCall(ContractArtifact.Rollup.Selector("drop").Span);
+        RollupAbi.Drop(
+            number,
+            rival.Data!.Blobs.Hash,
+            RollupCalls.DataOfCall(rival.Checkpoint.Encode(), depositCount: 0, committee),
+            (CheckpointLock.Of(rival, committee) with { Replaced = new(rival.Checkpoint, wrong, parent) }).ToAbi(),
+            objection: default);
 
     /// <summary>Votes to remove a checkpoint for good, to which the provers have objected on L1.</summary>
     /// <param name="number">The checkpoint, or the first one of its batch.</param>
@@ -47,15 +37,7 @@ internal static class RepairCalls
     /// <param name="committee">That of the entry's slot.</param>
     /// <param name="votes">A bitmap of the signers in 32 bytes, and their compact signatures.</param>
     internal static Bytes RollBack(
-        ulong number, CheckpointRecord entry, CheckpointRecord parent, Committee committee, Bytes votes)
-    {
-        AbiTuple members = committee.Members.Aggregate(new AbiTuple(), static (list, member) => list.Add(member));
-        return new AbiTuple()
-            .Add(number)
-            .Add(entry.Encode())
-            .Add(parent.Encode())
-            .Add(new AbiTuple().Add(committee.Seed).AddArray(members).AddBytes(votes.Span))
-            .AddBytes([])
-            .EncodeCall(ContractArtifact.Rollup.Selector("rollBack").Span);
-    }
+        ulong number, CheckpointRecord entry, CheckpointRecord parent, Committee committee, Bytes votes) =>
+        RollupAbi.RollBack(
+            number, entry.ToAbi(), parent.ToAbi(), new(committee.Seed, committee.Members, votes), objection: default);
 }

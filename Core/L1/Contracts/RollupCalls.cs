@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
-using System.Collections.Immutable;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 
@@ -22,12 +21,9 @@ public static class RollupCalls
     public static Bytes Propose(
         in Hash256 parentBlobsHash, CompactSignature signature, ReadOnlySpan<byte> header, ulong depositCount, ReadOnlySpan<byte> proposerProof)
     {
-        return Call("propose", new AbiTuple().Add(parentBlobsHash).Add(signature.R).Add(signature.Vs).AddBytes(DataOf(header, depositCount, proposerProof)));
+        return RollupAbi.Propose(
+            parentBlobsHash, signature.R, signature.Vs, DataOf(header, depositCount, proposerProof));
     }
-
-    /// <summary>Posts blobs of a checkpoint that has more than one transaction has room for; the transaction carries them.</summary>
-    /// <returns>Calldata.</returns>
-    public static Bytes PostBlobs() => Call("postBlobs", new AbiTuple());
 
     /// <summary>Posts a checkpoint with blobs that were posted before, or with a lock after its window.</summary>
     /// <param name="parentBlobsHash"><see cref="CheckpointRecord.BlobsHash"/> of the pending tip.</param>
@@ -48,15 +44,13 @@ public static class RollupCalls
         CheckpointLock? locked = null)
     {
         ArgumentNullException.ThrowIfNull(parts);
-        AbiTuple lists = new();
-        foreach (IReadOnlyList<Hash256> part in parts)
-        {
-            lists.AddBytes([.. part.SelectMany(static hash => hash.ToArray())]);
-        }
-
-        return Call("proposeWith", new AbiTuple()
-            .Add(parentBlobsHash).Add(signature.R).Add(signature.Vs).AddBytes(DataOf(header, depositCount, proposerProof)).AddArray(lists)
-            .Add(locked?.Encode() ?? CheckpointLock.None));
+        return RollupAbi.ProposeWith(
+            parentBlobsHash,
+            signature.R,
+            signature.Vs,
+            DataOf(header, depositCount, proposerProof),
+            parts.Select(Packed),
+            locked?.ToAbi() ?? CheckpointLock.None);
     }
 
     /// <summary>Removes a checkpoint with bad attestations and all after it.</summary>
@@ -65,27 +59,16 @@ public static class RollupCalls
     public static Bytes Invalidate(Accusation accusation)
     {
         ArgumentNullException.ThrowIfNull(accusation);
-        AbiTuple hashes = new();
-        foreach (Hash256 hash in accusation.BlobHashes)
-        {
-            hashes.Add(hash);
-        }
-
-        AbiTuple members = new();
-        foreach (Address member in accusation.Committee.Members)
-        {
-            members.Add(member);
-        }
-
-        AbiTuple openings = new();
-        foreach ((Hash256 value, Bytes proof) in accusation.Openings)
-        {
-            openings.Add(new AbiTuple().Add(value).AddBytes(proof.Span));
-        }
-
-        return Call("invalidate", new AbiTuple().Add(new AbiTuple()
-            .Add(accusation.Number).Add(accusation.Checkpoint.Encode()).Add(accusation.Parent.Encode()).AddArray(hashes).Add(accusation.Committee.Seed)
-            .AddArray(members).AddBytes(accusation.Commitment.Span).Add(accusation.Member).AddArray(openings)));
+        return RollupAbi.Invalidate(new(
+            accusation.Number,
+            accusation.Checkpoint.ToAbi(),
+            accusation.Parent.ToAbi(),
+            accusation.BlobHashes,
+            accusation.Committee.Seed,
+            accusation.Committee.Members,
+            accusation.Commitment,
+            (ulong)accusation.Member,
+            accusation.Openings.Select(static opening => new Solidity.Opening(opening.Value, opening.Proof))));
     }
 
     /// <summary>Proves the checkpoints after the proven one up to a number.</summary>
@@ -103,10 +86,14 @@ public static class RollupCalls
         ArgumentNullException.ThrowIfNull(last);
         ArgumentNullException.ThrowIfNull(committee);
         ArgumentNullException.ThrowIfNull(attestations);
-        AbiTuple head = new AbiTuple().Add(committee.Seed).Add((byte)attestations.Kind);
-        AbiTuple certificate = CheckpointLock.AddQuorum(
-            head, committee.Members, attestations.Signers, attestations.Signatures);
-        return Call("submitProof", ProofOf(to, last, next, proof).Add(certificate));
+        Solidity.Certificate certificate = new(
+            committee.Seed,
+            (byte)attestations.Kind,
+            committee.Members,
+            CheckpointLock.SignersOf(attestations),
+            CheckpointLock.SignaturesOf(attestations));
+        next ??= CheckpointRecord.Genesis(default);
+        return RollupAbi.SubmitProof(to, last.ToAbi(), next.ToAbi(), Bytes.CopyOf(proof), certificate);
     }
 
     /// <summary>Slashes the signer of two contradictory messages.</summary>
@@ -119,8 +106,10 @@ public static class RollupCalls
         ArgumentNullException.ThrowIfNull(position);
         ArgumentNullException.ThrowIfNull(first);
         ArgumentNullException.ThrowIfNull(second);
-        AbiTuple common = new AbiTuple().Add(position.Kind).Add(position.Slot).Add(position.Producer).Add(position.Chunk).Add(position.Index).Add(position.Attestation);
-        return Call("slashEquivocation", new AbiTuple().Add(common).Add(Encode(first)).Add(Encode(second)));
+        return RollupAbi.SlashEquivocation(
+            new(position.Kind, position.Slot, position.Producer, position.Chunk, position.Index, position.Attestation),
+            first.ToAbi(),
+            second.ToAbi());
     }
 
     /// <summary>Registers a validator; the stake is the transaction's value.</summary>
@@ -128,46 +117,15 @@ public static class RollupCalls
     /// <param name="signature">The validator's, of <see cref="RollupDigests.Registration"/>.</param>
     /// <returns>Calldata.</returns>
     public static Bytes Register(in Address withdrawer, CompactSignature signature) =>
-        Call("register", new AbiTuple().Add(withdrawer).Add(signature.R).Add(signature.Vs));
-
-    /// <summary>Begins a validator's exit; the withdrawer sends it.</summary>
-    /// <param name="validator">The validator.</param>
-    /// <returns>Calldata.</returns>
-    public static Bytes RequestExit(in Address validator) => Call("requestExit", new AbiTuple().Add(validator));
-
-    /// <summary>Releases a stake after the exit delay.</summary>
-    /// <param name="validator">The validator.</param>
-    /// <returns>Calldata.</returns>
-    public static Bytes WithdrawStake(in Address validator) => Call("withdrawStake", new AbiTuple().Add(validator));
-
-    /// <summary>Draws the committee that is due in this epoch.</summary>
-    /// <returns>Calldata.</returns>
-    public static Bytes SetUpEpoch() => Call("setUpEpoch", new AbiTuple());
-
-    /// <summary>Drops unproven checkpoints whose window has passed.</summary>
-    /// <returns>Calldata.</returns>
-    public static Bytes Prune() => Call("prune", new AbiTuple());
-
-    /// <summary>Ends a chain without proofs for ever.</summary>
-    /// <returns>Calldata.</returns>
-    public static Bytes Close() => Call("close", new AbiTuple());
-
-    /// <summary>Announces the end of the chain, which <see cref="Close"/> needs.</summary>
-    /// <returns>Calldata.</returns>
-    public static Bytes AnnounceClose() => Call("announceClose", new AbiTuple());
-
-    /// <summary>Prepares places of the ring.</summary>
-    /// <param name="from">First place.</param>
-    /// <param name="to">The place after the last one.</param>
-    /// <returns>Calldata.</returns>
-    public static Bytes WarmRing(ulong from, ulong to) => Call("warmRing", new AbiTuple().Add(from).Add(to));
+        RollupAbi.Register(withdrawer, signature.R, signature.Vs);
 
     /// <summary>Sends a message to L2; the value is minted there.</summary>
     /// <param name="to">Whom it calls on L2.</param>
     /// <param name="gasLimit">Gas of the L2 transaction.</param>
     /// <param name="data">Its calldata.</param>
     /// <returns>Calldata.</returns>
-    public static Bytes Deposit(in Address to, ulong gasLimit, ReadOnlySpan<byte> data) => Call("deposit", new AbiTuple().Add(to).Add(gasLimit).AddBytes(data));
+    public static Bytes Deposit(in Address to, ulong gasLimit, ReadOnlySpan<byte> data) =>
+        RollupAbi.Deposit(to, gasLimit, Bytes.CopyOf(data));
 
     /// <summary>Queues a transaction that no proposer can leave out, with a value of its own.</summary>
     /// <param name="to">Whom it calls on L2.</param>
@@ -176,45 +134,7 @@ public static class RollupCalls
     /// <param name="data">Its calldata.</param>
     /// <returns>Calldata.</returns>
     public static Bytes Force(in Address to, in UInt256 value, ulong gasLimit, ReadOnlySpan<byte> data) =>
-        Call("depositTransaction", new AbiTuple().Add(to).Add(value).Add(gasLimit).Add(0UL).AddBytes(data));
-
-    /// <summary>Several calls in one transaction.</summary>
-    /// <param name="calls">Calldata of each.</param>
-    /// <returns>Calldata.</returns>
-    public static Bytes Multicall(ImmutableArray<Bytes> calls)
-    {
-        AbiTuple items = new();
-        foreach (Bytes call in calls)
-        {
-            items.AddBytes(call.Span);
-        }
-
-        return Call("multicall", new AbiTuple().AddArray(items));
-    }
-
-    /// <summary>Calldata of a function that takes one integer or nothing, such as <c>committees</c> or <c>tips</c>.</summary>
-    /// <param name="function">Name of the function.</param>
-    /// <param name="argument">The integer; null for none.</param>
-    /// <returns>Calldata.</returns>
-    public static Bytes Query(string function, ulong? argument = null) =>
-        Call(function, argument is { } value ? new AbiTuple().Add(value) : new AbiTuple());
-
-    /// <summary>Calldata of a function that takes one address, such as <c>validators</c>.</summary>
-    /// <param name="function">Name of the function.</param>
-    /// <param name="argument">The address.</param>
-    /// <returns>Calldata.</returns>
-    public static Bytes Query(string function, in Address argument) => Call(function, new AbiTuple().Add(argument));
-
-    /// <summary>Calldata of a function that takes one hash, such as <c>latePublishers</c>.</summary>
-    /// <param name="function">Name of the function.</param>
-    /// <param name="argument">The hash.</param>
-    /// <returns>Calldata.</returns>
-    public static Bytes Query(string function, in Hash256 argument) => Call(function, new AbiTuple().Add(argument));
-
-    private static AbiTuple ProofOf(
-        ulong to, CheckpointRecord last, CheckpointRecord? next, ReadOnlySpan<byte> proof) =>
-        new AbiTuple().Add(to).Add(last.Encode()).Add((next ?? CheckpointRecord.Genesis(default)).Encode())
-            .AddBytes(proof);
+        RollupAbi.DepositTransaction(to, value, gasLimit, isCreation: false, Bytes.CopyOf(data));
 
     /// <summary>A call names the committee without a proposer's path.</summary>
     internal static byte[] DataOfCall(ReadOnlySpan<byte> header, ulong depositCount, Committee committee) =>
@@ -229,8 +149,6 @@ public static class RollupCalls
         return data;
     }
 
-    private static Bytes Call(string function, AbiTuple arguments) => arguments.EncodeCall(ContractArtifact.Rollup.Selector(function).Span);
-
-    internal static AbiTuple Encode(EquivocatingMessage message) =>
-        new AbiTuple().Add(message.PayloadHash).Add(message.BlobsHash).Add(message.Signature.R).Add(message.Signature.Vs);
+    /// <summary>The hashes of a part's blobs, as the contract takes them.</summary>
+    internal static Bytes Packed(IEnumerable<Hash256> part) => part.SelectMany(static hash => hash.ToArray()).ToArray();
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -51,7 +52,7 @@ internal sealed record RollupContracts(ulong L1ChainId)
             RollupPart.PortalCode => new AbiTuple().Add(Rollup).Add(parameters.WithdrawalDelay),
 
             // The proxy insists on a first call, and the portal has nothing to initialise.
-            RollupPart.Portal => ProxyOf(RollupPart.PortalCode, ContractArtifact.Portal.Selector("rollup")),
+            RollupPart.Portal => ProxyOf(RollupPart.PortalCode, PortalAbi.RollupSelector),
             RollupPart.AttestationJudge => new AbiTuple().Add(parameters.ChainId).Add(Rollup),
             RollupPart.Governor => new AbiTuple().Add(parameters.Owner).Add(parameters.GovernanceDelay).Add(Treasury),
             RollupPart.Core => WithLinks(parameters)
@@ -69,8 +70,7 @@ internal sealed record RollupContracts(ulong L1ChainId)
             return (null, code);
         }
 
-        Bytes create = ContractArtifact.Of(RollupPart.RollupFactory).Selector("create");
-        return (Addresses[RollupPart.RollupFactory], new AbiTuple().AddBytes(code).EncodeCall(create.Span));
+        return (Addresses[RollupPart.RollupFactory], RollupFactoryAbi.Create(code));
     }
 
     /// <summary>Adds a part by the receipt of its <see cref="Creation"/>.</summary>

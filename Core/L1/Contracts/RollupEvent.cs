@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
 
@@ -9,18 +9,56 @@ namespace Cloud.L1.Contracts;
 /// <summary>An event of the rollup contract.</summary>
 public abstract record RollupEvent
 {
-    private static readonly Hash256 CheckpointProposedTopic = ContractArtifact.Rollup.Topic("CheckpointProposed");
-    private static readonly Hash256 CheckpointInvalidatedTopic = ContractArtifact.Rollup.Topic("CheckpointInvalidated");
-    private static readonly Hash256 ChainPrunedTopic = ContractArtifact.Rollup.Topic("ChainPruned");
-    private static readonly Hash256 EpochProvenTopic = ContractArtifact.Rollup.Topic("EpochProven");
-    private static readonly Hash256 CommitteeDrawnTopic = ContractArtifact.Rollup.Topic("CommitteeDrawn");
-    private static readonly Hash256 DepositQueuedTopic = ContractArtifact.Rollup.Topic("DepositQueued");
-    private static readonly Hash256 ValidatorSlashedTopic = ContractArtifact.Rollup.Topic("ValidatorSlashed");
-    private static readonly Hash256 EquivocationProvenTopic = ContractArtifact.Rollup.Topic("EquivocationProven");
-    private static readonly Hash256 CheckpointCalledTopic = ContractArtifact.Rollup.Topic("CheckpointCalled");
-    private static readonly Hash256 WithholdingProvenTopic = ContractArtifact.Rollup.Topic("WithholdingProven");
-    private static readonly Hash256 BlobsNamedTopic = ContractArtifact.Rollup.Topic("BlobsNamed");
-    private static readonly Hash256 CheckpointMendedTopic = ContractArtifact.Rollup.Topic("CheckpointMended");
+    private static readonly Dictionary<Hash256, Func<ImmutableArray<Hash256>, Bytes, RollupEvent?>> Readers = new()
+    {
+        [RollupAbi.CheckpointProposedTopic] = static (topics, data) =>
+            RollupAbi.CheckpointProposedEvent(topics, data) is var (number, payload, blobs, slot, deposits)
+                ? new CheckpointProposed(number, new CheckpointRecord(payload, blobs, slot, deposits))
+                : null,
+        [RollupAbi.CheckpointInvalidatedTopic] = static (topics, data) =>
+            RollupAbi.CheckpointInvalidatedEvent(topics, data) is var (number, payload, fault, proposer)
+                ? new CheckpointInvalidated(number, payload, (byte)fault, proposer)
+                : null,
+        [RollupAbi.ChainPrunedTopic] = static (topics, data) =>
+            RollupAbi.ChainPrunedEvent(topics, data) is var (proven, pending) ? new ChainPruned(proven, pending) : null,
+        [RollupAbi.EpochProvenTopic] = static (topics, data) =>
+            RollupAbi.EpochProvenEvent(topics, data) is var (first, last, payload)
+                ? new EpochProven(first, last, payload)
+                : null,
+        [RollupAbi.CommitteeDrawnTopic] = static (topics, data) =>
+            RollupAbi.CommitteeDrawnEvent(topics, data) is var (epoch, seed, commitment, members)
+                ? new CommitteeDrawn(epoch, seed, commitment, members)
+                : null,
+        [RollupAbi.DepositQueuedTopic] = static (topics, data) =>
+            RollupAbi.DepositQueuedEvent(topics, data) is { } queued
+                ? new DepositQueued(
+                    queued.Index, queued.Sender, queued.To, queued.Value, queued.GasLimit, queued.Data, queued.InHash)
+                : null,
+        [RollupAbi.ValidatorSlashedTopic] = static (topics, data) =>
+            RollupAbi.ValidatorSlashedEvent(topics, data) is var (validator, reporter, amount, reward)
+                ? new ValidatorSlashed(validator, reporter, amount, reward)
+                : null,
+        [RollupAbi.EquivocationProvenTopic] = static (topics, data) =>
+            RollupAbi.EquivocationProvenEvent(topics, data) is var (validator, kind, slot, first, second)
+                ? new EquivocationProven(validator, (byte)kind, slot, first, second)
+                : null,
+        [RollupAbi.CheckpointCalledTopic] = static (topics, data) =>
+            RollupAbi.CheckpointCalledEvent(topics, data) is var (payload, slot, firstSlot, lastSlot)
+                ? new CheckpointCalled(payload, slot, firstSlot, lastSlot)
+                : null,
+        [RollupAbi.WithholdingProvenTopic] = static (topics, data) =>
+            RollupAbi.WithholdingProvenEvent(topics, data) is var (validator, payload, slot)
+                ? new WithholdingProven(validator, payload, slot)
+                : null,
+        [RollupAbi.BlobsNamedTopic] = static (topics, data) =>
+            RollupAbi.BlobsNamedEvent(topics, data) is var (blobs, hashes)
+                ? new BlobsNamed(blobs, HashesIn(hashes))
+                : null,
+        [RollupAbi.CheckpointMendedTopic] = static (topics, data) =>
+            RollupAbi.CheckpointMendedEvent(topics, data) is var (number, own, ahead)
+                ? new CheckpointMended(number, HashesIn(own), HashesIn(ahead))
+                : null,
+    };
 
     private RollupEvent()
     {
@@ -130,70 +168,9 @@ public abstract record RollupEvent
         }
 
         Hash256 topic = log.Topics[0];
-        byte[] indexed = new byte[(log.Topics.Length - 1) * Hash256.Length];
-        for (int i = 1; i < log.Topics.Length; i++)
-        {
-            log.Topics[i].CopyTo(indexed.AsSpan((i - 1) * Hash256.Length));
-        }
-
-        AbiReader key = new(indexed);
-        AbiReader data = new(log.Data.Span);
-        RollupEvent read;
-        if (topic == CheckpointProposedTopic)
-        {
-            ulong number = key.UInt64();
-            read = new CheckpointProposed(number, new CheckpointRecord(key.Hash(), data.Hash(), data.UInt64(), data.UInt64()));
-        }
-        else if (topic == CheckpointInvalidatedTopic)
-        {
-            read = new CheckpointInvalidated(key.UInt64(), key.Hash(), (byte)data.UInt64(), data.Address());
-        }
-        else if (topic == ChainPrunedTopic)
-        {
-            read = new ChainPruned(data.UInt64(), data.UInt64());
-        }
-        else if (topic == EpochProvenTopic)
-        {
-            read = new EpochProven(key.UInt64(), key.UInt64(), data.Hash());
-        }
-        else if (topic == CommitteeDrawnTopic)
-        {
-            read = new CommitteeDrawn(key.UInt64(), data.Hash(), data.Hash(), data.Addresses());
-        }
-        else if (topic == DepositQueuedTopic)
-        {
-            read = new DepositQueued(key.UInt64(), key.Address(), key.Address(), data.UInt256(), data.UInt64(), data.Bytes(), data.Hash());
-        }
-        else if (topic == ValidatorSlashedTopic)
-        {
-            read = new ValidatorSlashed(key.Address(), key.Address(), data.UInt256(), data.UInt256());
-        }
-        else if (topic == EquivocationProvenTopic)
-        {
-            read = new EquivocationProven(key.Address(), (byte)key.UInt64(), key.UInt64(), data.Hash(), data.Hash());
-        }
-        else if (topic == CheckpointCalledTopic)
-        {
-            read = new CheckpointCalled(key.Hash(), key.UInt64(), data.UInt64(), data.UInt64());
-        }
-        else if (topic == WithholdingProvenTopic)
-        {
-            read = new WithholdingProven(key.Address(), key.Hash(), key.UInt64());
-        }
-        else if (topic == BlobsNamedTopic)
-        {
-            read = new BlobsNamed(key.Hash(), HashesIn(data.Bytes()));
-        }
-        else if (topic == CheckpointMendedTopic)
-        {
-            read = new CheckpointMended(key.UInt64(), HashesIn(data.Bytes()), HashesIn(data.Bytes()));
-        }
-        else
-        {
-            return new Other(topic);
-        }
-
-        return key.Failed || data.Failed ? new Malformed(topic) : read;
+        return Readers.TryGetValue(topic, out Func<ImmutableArray<Hash256>, Bytes, RollupEvent?>? read)
+            ? read(log.Topics, log.Data) ?? new Malformed(topic)
+            : new Other(topic);
     }
 
     private static ImmutableArray<Hash256> HashesIn(Bytes packed) =>

@@ -1,4 +1,4 @@
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Contracts;
@@ -14,10 +14,7 @@ public sealed record RollupTips(ulong PendingNumber, ulong PendingSlot, ulong Pe
     /// <summary>Reads what the contract's tips function returns.</summary>
     /// <param name="data">Its return data.</param>
     /// <returns>The tips; null where the data is something else.</returns>
-    public static RollupTips? Read(Bytes data)
-    {
-        AbiReader reader = new(data.Span);
-        RollupTips tips = new(reader.UInt64(), reader.UInt64(), reader.UInt64(), reader.UInt64(), reader.Boolean());
-        return reader.Failed ? null : tips;
-    }
+    public static RollupTips? Read(Bytes data) => RollupAbi.Tips.Read(data) is { } tips
+        ? new(tips.PendingNumber, tips.PendingSlot, tips.PendingDeposits, tips.ProvenNumber, tips.PruneDue)
+        : null;
 }

@@ -1,4 +1,4 @@
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -21,11 +21,11 @@ public static class SlashingCalls
         ArgumentNullException.ThrowIfNull(locked);
         ArgumentNullException.ThrowIfNull(committee);
         DataCertificate data = locked.Data ?? throw new ArgumentException("The lock names no blobs.", nameof(locked));
-        return Call("callForCheckpoint", new AbiTuple()
-            .Add(parentBlobsHash)
-            .Add(data.Blobs.Hash)
-            .AddBytes(RollupCalls.DataOfCall(locked.Checkpoint.Encode(), depositCount, committee))
-            .Add(CheckpointLock.Of(locked, committee).Encode()));
+        return RollupAbi.CallForCheckpoint(
+            parentBlobsHash,
+            data.Blobs.Hash,
+            RollupCalls.DataOfCall(locked.Checkpoint.Encode(), depositCount, committee),
+            CheckpointLock.Of(locked, committee).ToAbi());
     }
 
     /// <summary>Slashes the proposer that has put its own checkpoint in the place of a called one.</summary>
@@ -33,7 +33,7 @@ public static class SlashingCalls
     /// <param name="lockedData">That proposer's signature of the called checkpoint's blobs.</param>
     /// <returns>Calldata.</returns>
     public static Bytes SlashWithholding(Hash256 checkpoint, CompactSignature lockedData) =>
-        Call("slashWithholding", new AbiTuple().Add(checkpoint).Add(lockedData.R).Add(lockedData.Vs));
+        RollupAbi.SlashWithholding(checkpoint, lockedData.R, lockedData.Vs);
 
     /// <summary>Slashes a validator whose entry denies its lock vote for a checkpoint that the chain skipped.</summary>
     /// <param name="slot">The checkpoint's slot.</param>
@@ -48,14 +48,13 @@ public static class SlashingCalls
         ArgumentNullException.ThrowIfNull(entry);
         ArgumentNullException.ThrowIfNull(gap);
         CompactSignature signature = CompactSignature.From(entry.Signature);
-        Bytes evidence = new AbiTuple()
-            .Add(slot).Add(RollupCalls.Encode(new EquivocatingMessage(checkpoint, vote)))
-            .Add(entry.Slot).Add(entry.UnlockedFrom).Add(signature.R).Add(signature.Vs)
-            .Add(new AbiTuple().Add(gap.Number).Add(gap.Below.Encode()).Add(gap.Above.Encode()))
-            .EncodeCall(ContractArtifact.FaultJudge.Selector("slashFalseEntry").Span);
-        return Call("slash", new AbiTuple().AddBytes(evidence.Span));
+        return RollupAbi.Slash(FaultJudgeAbi.SlashFalseEntry(
+            slot,
+            new EquivocatingMessage(checkpoint, vote).ToAbi(),
+            entry.Slot,
+            entry.UnlockedFrom,
+            signature.R,
+            signature.Vs,
+            new(gap.Number, gap.Below.ToAbi(), gap.Above.ToAbi())));
     }
-
-    private static Bytes Call(string function, AbiTuple arguments) =>
-        arguments.EncodeCall(ContractArtifact.Rollup.Selector(function).Span);
 }

@@ -39,8 +39,8 @@ public sealed class WebSocketJsonRpc : IJsonRpc, IDisposable
     public string Endpoint { get; }
 
     /// <inheritdoc/>
-    public async Task<JsonElement> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken =
-        default)
+    public async Task<JsonElement> CallAsync(
+        string method, JsonArray parameters, CancellationToken cancellationToken = default)
     {
         long id = Interlocked.Increment(ref _lastId);
         ArgumentNullException.ThrowIfNull(parameters);

@@ -2,6 +2,8 @@ using Cloud.Bridge.Withdrawals;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Provisioning;
+using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -252,21 +254,20 @@ public sealed class RollupAdopter(IL1Client l1)
                 || (deployed.Contract.CommitsToGenesis
                     && PeerDescription.GenesisHashOf(deployment) != deployed.GenesisHash)
                 ? "block 0"
-            : await DiffersAsync("committeeSize", (ulong)genesis.Committee.CommitteeSize).ConfigureAwait(false)
+            : await DiffersAsync(RollupAbi.CommitteeSize, (ulong)genesis.Committee.CommitteeSize).ConfigureAwait(false)
                 ? "committee size"
             : !deployed.Contract.CommitsToGenesis ? null
-            : await DiffersAsync("maxChunks", (ulong)genesis.Timing.MaxChunksPerSlot).ConfigureAwait(false)
+            : await DiffersAsync(RollupAbi.MaxChunks, (ulong)genesis.Timing.MaxChunksPerSlot).ConfigureAwait(false)
                 ? "number of chunks in a slot"
-            : await DiffersAsync("maxBacklog", genesis.Backlog?.MaxSlots ?? 0).ConfigureAwait(false) ? "backlog bound"
+            : await DiffersAsync(RollupAbi.MaxBacklog, genesis.Backlog?.MaxSlots ?? 0)
+                .ConfigureAwait(false) ? "backlog bound"
             : genesis.Backlog is { } backlog
-                && await DiffersAsync("forcedAfter", backlog.ForcedAfter).ConfigureAwait(false)
+                && await DiffersAsync(RollupAbi.ForcedAfter, backlog.ForcedAfter).ConfigureAwait(false)
                 ? "deadline of forced inclusion"
             : deployed.GenesisRecord?.Contradicts(genesis) == true ? "genesis file"
             : null;
 
-        async Task<bool> DiffersAsync(string function, ulong expected) =>
-            await ContractWord.ReadAsync(l1, genesis.Rollup, RollupCalls.Query(function), token)
-                .ConfigureAwait(false) is not { } word
-            || UInt256.FromBigEndian(Hash256.AsSpan(in word)) != expected;
+        async Task<bool> DiffersAsync(ContractView<ulong> view, ulong expected) =>
+            await l1.ViewAsync(genesis.Rollup, view, token).ConfigureAwait(false) != expected;
     }
 }

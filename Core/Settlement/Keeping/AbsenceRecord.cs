@@ -1,7 +1,6 @@
 using Cloud.Deployment.Governance;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 
@@ -17,8 +16,7 @@ public sealed record AbsenceRecord(bool IsReported, ulong Since)
         IL1Client client, Address rollup, Address validator, CancellationToken cancellationToken = default)
     {
         PinnedViews views = new(client, rollup, BlockTag.Latest, cancellationToken);
-        Bytes answer = await views.CallAsync(RollupCalls.Query("absence", validator)).ConfigureAwait(false);
-        AbiReader reader = new(answer.Span);
-        return new AbsenceRecord(reader.Boolean(), reader.UInt64());
+        (bool isReported, ulong since) = await views.ReadAsync(RollupAbi.Absence(validator)).ConfigureAwait(false);
+        return new AbsenceRecord(isReported, since);
     }
 }

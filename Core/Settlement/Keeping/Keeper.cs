@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
@@ -80,7 +81,7 @@ public sealed class Keeper
         // Once in an epoch, as early as possible: whoever sends the first transaction of an epoch picks the block.
         if (!state.Committees.ContainsKey(epoch + _clock.CommitteeLag) && _setUp != epoch && _refusedAt != view.Head.Hash)
         {
-            SenderOutcome outcome = await _sender.SendAsync(new L1Request(_rollup, RollupCalls.SetUpEpoch()), cancellationToken).ConfigureAwait(false);
+            SenderOutcome outcome = await _sender.SendAsync(new L1Request(_rollup, RollupAbi.SetUpEpoch), cancellationToken).ConfigureAwait(false);
 
             // An older receipt is that of an earlier epoch's call, which had timed out.
             _setUp = outcome is SenderOutcome.Mined mined && mined.Receipt.BlockNumber > view.Head.Number ? epoch : _setUp;
@@ -89,7 +90,8 @@ public sealed class Keeper
 
         if (state.Pending.Number > state.Proven.Number && epoch > _clock.EpochOf(state.At(state.Proven.Number + 1)!.Record.Slot) + _clock.ProofWindow)
         {
-            Report("prune", await _sender.SendAsync(new L1Request(_rollup, RollupCalls.Prune()), cancellationToken).ConfigureAwait(false));
+            Report("prune", await _sender.SendAsync(new L1Request(_rollup, RollupAbi.Prune), cancellationToken)
+                .ConfigureAwait(false));
             return done.ToImmutable();
         }
 
@@ -168,8 +170,8 @@ public sealed class Keeper
         }
 
         _revocationTriedAt = view.Head;
-        SenderOutcome outcome = await _sender.SendAsync(new L1Request(_rollup, ProofCalls.Revoke(last)), token)
-            .ConfigureAwait(false);
+        L1Request revocation = new(_rollup, RollupAbi.RevokeProofs(last.ToAbi()));
+        SenderOutcome outcome = await _sender.SendAsync(revocation, token).ConfigureAwait(false);
         return outcome is SenderOutcome.NotSent { RevertData: { } data }
             && ContractArtifact.Rollup.Explain(data)?.Name is "ChainAlive" or "NothingToRevoke" or "ChainClosed"
             ? null

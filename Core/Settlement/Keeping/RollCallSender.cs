@@ -1,5 +1,5 @@
 using Cloud.Deployment.Governance;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -22,8 +22,8 @@ public sealed class RollCallSender(L1Sender payer, IL1Client client, Address rol
     public async Task<TimeSpan> ReadWindowAsync(CancellationToken cancellationToken = default)
     {
         PinnedViews views = new(client, rollup, BlockTag.Latest, cancellationToken);
-        ulong seconds = await views.NumberAsync("term", (ulong)RollupTerm.AbsenceWindow).ConfigureAwait(false);
-        return TimeSpan.FromSeconds(Math.Min(seconds, uint.MaxValue));
+        UInt256 seconds = await views.ReadAsync(RollupAbi.Term((ulong)RollupTerm.AbsenceWindow)).ConfigureAwait(false);
+        return TimeSpan.FromSeconds((ulong)UInt256.Min(seconds, uint.MaxValue));
     }
 
     /// <summary>Reports a validator absent, or with its own key answers such a report.</summary>
@@ -38,7 +38,7 @@ public sealed class RollCallSender(L1Sender payer, IL1Client client, Address rol
         ulong epoch;
         try
         {
-            epoch = await views.NumberAsync("currentEpoch").ConfigureAwait(false);
+            epoch = await views.ReadAsync(RollupAbi.CurrentEpoch).ConfigureAwait(false);
         }
         catch (L1Exception exception)
         {
@@ -57,7 +57,7 @@ public sealed class RollCallSender(L1Sender payer, IL1Client client, Address rol
 
     /// <summary>Begins the exit of a validator that has not answered in time. It keeps its stake.</summary>
     public Task<ContractCallOutcome> RemoveAsync(Address validator, CancellationToken cancellationToken = default) =>
-        _caller.SendAsync(RollupCalls.Query("removeAbsent", validator), null, cancellationToken);
+        _caller.SendAsync(RollupAbi.RemoveAbsent(validator), null, cancellationToken);
 
     /// <summary>Reports a validator with one witness after another, until the contract has enough.</summary>
     /// <param name="validator">The validator.</param>
@@ -81,6 +81,5 @@ public sealed class RollCallSender(L1Sender payer, IL1Client client, Address rol
     }
 
     internal static Bytes RollCall(Address validator, ulong epoch, CompactSignature signature) =>
-        new AbiTuple().Add(validator).Add(epoch).Add(signature.R).Add(signature.Vs)
-            .EncodeCall(ContractArtifact.Rollup.Selector("rollCall").Span);
+        RollupAbi.RollCall(validator, epoch, signature.R, signature.Vs);
 }

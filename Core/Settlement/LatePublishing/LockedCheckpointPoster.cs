@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
@@ -78,7 +79,7 @@ internal sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer ke
         {
             BlobSidecar blobs = await BlobSidecarBuilder
                 .BuildAsync(PartLayout.Dense.Of(checkpoint.Blobs, part), token).ConfigureAwait(false);
-            outcome = await caller.SendAsync(part > 0 ? RollupCalls.PostBlobs() : call.Calldata, blobs, token)
+            outcome = await caller.SendAsync(part > 0 ? RollupAbi.PostBlobs : call.Calldata, blobs, token)
                 .ConfigureAwait(false);
         }
 

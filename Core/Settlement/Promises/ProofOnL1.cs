@@ -1,5 +1,5 @@
 using Cloud.Deployment.Governance;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -23,17 +23,16 @@ internal static class ProofOnL1
     {
         Address rollup = proof.Context.Rollup;
         PinnedViews views = new(client, rollup, BlockTag.Latest, token);
-        IRollupContract contract = ContractVersions.Of(await views.NumberAsync("VERSION").ConfigureAwait(false));
-        ulong slots = await views.NumberAsync("epochSlots").ConfigureAwait(false);
+        IRollupContract contract = ContractVersions.Of(await views.ReadAsync(RollupAbi.Version).ConfigureAwait(false));
+        ulong slots = await views.ReadAsync(RollupAbi.EpochSlots).ConfigureAwait(false);
         views.Expect(slots is > 0 and <= int.MaxValue);
-        Bytes drawn = await views.CallAsync(RollupCalls.Query("committees", proof.Committee?.Epoch ?? 0))
-            .ConfigureAwait(false);
+        Hash256 drawn = await views.ReadAsync(RollupAbi.Committees(proof.Committee?.Epoch ?? 0)).ConfigureAwait(false);
         return given with
         {
             // A given committee that differs from the proof's stays, and so fails it.
             CommitteeCommitment = given.CommitteeCommitment is { } named && named != proof.Committee?.Commitment()
                 ? named
-                : new AbiReader(drawn.Span).Hash(),
+                : drawn,
             SlotsPerEpoch = (int)slots,
             StatusesOnL1 = proof.Rungs.OfType<ProofRung.Checkpointed>().FirstOrDefault() is { L1: var anchor }
                 ? await CountStatusesAsync(client, rollup, contract, anchor, token).ConfigureAwait(false)

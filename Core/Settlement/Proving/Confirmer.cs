@@ -1,3 +1,4 @@
+using Cloud.L1.Bindings;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Following;
@@ -137,7 +138,7 @@ internal sealed class Confirmer(
             return false;
         }
 
-        L1Request request = new(options.Rollup, ProofCalls.Confirm(proof.To, endorsement.Proof.Span));
+        L1Request request = new(options.Rollup, RollupAbi.ConfirmProof(proof.To, endorsement.Proof));
         SenderOutcome outcome = await payer.SendAsync(request, cancellationToken).ConfigureAwait(false);
         sent.Add(new ProverTransaction(ProverAction.Confirmation, proof.To, outcome));
         return outcome is SenderOutcome.Mined or SenderOutcome.NotSent { RevertData: not null };

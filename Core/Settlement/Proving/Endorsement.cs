@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
@@ -83,7 +84,7 @@ internal sealed class Endorsement(
     public async Task<ProverTransaction> ApproveAsync(CancellationToken cancellationToken)
     {
         SenderOutcome outcome = await account!.Sender
-            .SendAsync(new L1Request(terms.Verifier, ProofCalls.Approve(statement.Hash)), cancellationToken)
+            .SendAsync(new L1Request(terms.Verifier, AttestedVerifierAbi.Approve(statement.Hash)), cancellationToken)
             .ConfigureAwait(false);
         if (outcome is SenderOutcome.Mined)
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
@@ -77,7 +78,7 @@ internal sealed class Hold(ProverAccount account, Address rollup, string folder)
         }
 
         // L1 rejects it once it has a proof that this view lacks, however long the lift has waited.
-        L1Request lift = new(rollup, ProofCalls.LiftVetoAt(proven.Record.Hash()));
+        L1Request lift = new(rollup, RollupAbi.LiftVetoAt(proven.Record.Hash()));
         _checkedAt = view.Head;
         if (await FindAsync(token).ConfigureAwait(false) is not { } hold || hold.From <= follower.Origin)
         {

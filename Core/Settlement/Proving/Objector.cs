@@ -1,3 +1,4 @@
+using Cloud.L1.Bindings;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Following;
@@ -62,7 +63,7 @@ internal sealed class Objector(ProverAccount account, ProverOptions options)
             }
 
             SenderOutcome outcome = await account.Sender
-                .SendAsync(new L1Request(open.Verifier, ProofCalls.Approve(drop.Hash)), cancellationToken)
+                .SendAsync(new L1Request(open.Verifier, AttestedVerifierAbi.Approve(drop.Hash)), cancellationToken)
                 .ConfigureAwait(false);
             sent.Add(new ProverTransaction(ProverAction.Objection, drop.Number, outcome));
             if (!sent[^1].IsMined)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Governance;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -15,12 +16,7 @@ namespace Cloud.Settlement.Proving;
 /// <param name="rollup">The rollup contract.</param>
 public sealed class ProofReader(IL1Client client, Address rollup)
 {
-    private const string Malformed = "L1's answer about proofs is malformed. Check that the endpoint is in sync.";
-    private const int Word = Hash256.Length;
-
     private ProvingTerms? _known;
-
-    private delegate T Decoder<out T>(ref AbiReader reader);
 
     /// <summary>Reads the verifier, its provers, the standby and the challenge periods.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -33,16 +29,15 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         }
         catch (L1Exception exception) when (exception.Failure is L1Failure.WrongVersion)
         {
-            throw new IOException(Malformed);
+            throw Malformed();
         }
     }
 
     private async Task<ProvingTerms> AskTermsAsync(CancellationToken cancellationToken)
     {
         PinnedViews views = new(client, rollup, BlockTag.Latest, cancellationToken);
-        Bytes word = await views.CallAsync(RollupCalls.Query("verifier")).ConfigureAwait(false);
-        Address verifier = new AbiReader(word.Span).Address();
-        IRollupContract contract = ContractVersions.Of(await views.NumberAsync("VERSION").ConfigureAwait(false));
+        Address verifier = await views.ReadAsync(RollupAbi.Verifier).ConfigureAwait(false);
+        IRollupContract contract = ContractVersions.Of(await views.ReadAsync(RollupAbi.Version).ConfigureAwait(false));
         StandbyRole role = await StandbyRole.ReadAsync(views, contract).ConfigureAwait(false);
         ProverSet provers = await ProversOfAsync(verifier).ConfigureAwait(false);
         ProverSet reserve = await ProversOfAsync(role.Verifier).ConfigureAwait(false);
@@ -50,12 +45,12 @@ public sealed class ProofReader(IL1Client client, Address rollup)
             verifier,
             provers.Provers,
             (int)provers.Threshold,
-            await views.NumberAsync("term", (ulong)RollupTerm.ChallengePeriod).ConfigureAwait(false),
-            await views.NumberAsync("term", (ulong)RollupTerm.ShortChallengePeriod).ConfigureAwait(false))
+            (ulong)await views.ReadAsync(RollupAbi.Term((ulong)RollupTerm.ChallengePeriod)).ConfigureAwait(false),
+            (ulong)await views.ReadAsync(RollupAbi.Term((ulong)RollupTerm.ShortChallengePeriod)).ConfigureAwait(false))
         {
             Contract = contract,
             Set = provers,
-            ProofWindow = (uint)await views.NumberAsync("proofWindow").ConfigureAwait(false),
+            ProofWindow = (uint)await views.ReadAsync(RollupAbi.ProofWindow).ConfigureAwait(false),
             Standby = role.Verifier.IsZero
                 ? null
                 : new(role.Verifier, reserve.Provers, (int)reserve.Threshold, role.IsDue, role.IsTakenOver)
@@ -77,60 +72,53 @@ public sealed class ProofReader(IL1Client client, Address rollup)
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The proof; null if the checkpoint is not proven.</returns>
     public async Task<AcceptedProof?> FindProofAsync(ulong number, CancellationToken cancellationToken = default) =>
-        await CallAsync(rollup, RollupCalls.Query("proofOf", number), cancellationToken).ConfigureAwait(false)
-            is not { } answer ? null : Decode(answer, static (ref reader) =>
-            {
-                (ulong from, ulong to, ulong payableAt) = (reader.UInt64(), reader.UInt64(), reader.UInt64());
-                _ = reader.Hash();
-                return new AcceptedProof(from, to, payableAt, reader.Hash(), reader.Boolean());
-            });
+        await FindAsync(rollup, RollupAbi.ProofOf(number), cancellationToken).ConfigureAwait(false)
+            is var (first, proof, isVetoed)
+            ? new AcceptedProof(first, proof.To, proof.PayableAt, proof.Statement, isVetoed)
+            : null;
 
     /// <summary>Reads the vetoes that stand.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The vetoes, that of the earliest proof first.</returns>
     public async Task<ImmutableArray<StandingVeto>> ReadVetoesAsync(CancellationToken cancellationToken = default)
     {
-        Bytes? answer = await CallAsync(rollup, RollupCalls.Query("vetoes"), cancellationToken).ConfigureAwait(false);
-        (ImmutableArray<Address> provers, ulong numbers, ulong times) =
-            Decode(answer, static (ref reader) => (reader.Addresses(), reader.UInt64(), reader.UInt64()));
+        (ImmutableArray<Address> provers, ImmutableArray<ulong> numbers, ImmutableArray<ulong> times) =
+            await ReadAsync(rollup, RollupAbi.Vetoes, cancellationToken).ConfigureAwait(false);
+        if (numbers.Length != provers.Length || times.Length != provers.Length)
+        {
+            throw Malformed();
+        }
+
         return
         [
-            .. provers.Select((prover, i) => new StandingVeto(prover, Element(numbers, i), Element(times, i)))
+            .. provers.Select((prover, i) => new StandingVeto(prover, numbers[i], times[i]))
                 .OrderBy(static veto => veto.From),
         ];
-
-        // An array begins with its length.
-        ulong Element(ulong array, int index) =>
-            Decode(answer, static (ref reader) => reader.UInt64(), array + (Word * (1 + (ulong)index)));
     }
 
     /// <summary>Reads whether the chain is closed.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The number of the checkpoint at which it has ended; null while it is open.</returns>
-    public async Task<ulong?> FindEndAsync(CancellationToken cancellationToken = default) => Decode<ulong?>(
-        await CallAsync(rollup, RollupCalls.Query("ended"), cancellationToken).ConfigureAwait(false),
-        static (ref reader) => reader.Boolean() ? reader.UInt64() : null);
+    public async Task<ulong?> FindEndAsync(CancellationToken cancellationToken = default) =>
+        await ReadAsync(rollup, RollupAbi.Ended, cancellationToken)
+            .ConfigureAwait(false) is (true, var last) ? last : null;
 
     /// <summary>The proof of a checkpoint that L1's events show as proven.</summary>
     internal async Task<AcceptedProof> ReadProofAsync(ulong number, CancellationToken token) =>
         await FindProofAsync(number, token).ConfigureAwait(false) is { } proof
         && proof.From <= number && number <= proof.To
             ? proof
-            : throw new IOException(
-                $"L1 has no proof of checkpoint {number}, though its events show one. Check the endpoint.");
+            : throw new L1Exception(new L1Failure.Unavailable(
+                $"L1 has no proof of checkpoint {number}, though its events show one. Check the endpoint."));
 
     /// <summary>Reads the close delay in seconds, and the Unix time of the last revocation or 0.</summary>
     internal async Task<(ulong CloseDelay, ulong RevokedAt)> ReadCloseDelayAsync(CancellationToken token) => (
-        Decode(
-            await CallAsync(rollup, RollupCalls.Query("closeDelay"), token).ConfigureAwait(false),
-            static (ref reader) => reader.UInt64()),
+        await ReadAsync(rollup, RollupAbi.CloseDelay, token).ConfigureAwait(false),
         (await Revocations.ReadAsync(client, rollup, token).ConfigureAwait(false)).LastTime);
 
     /// <summary>The hash of the last checkpoint of the proof that covers a checkpoint; null for none.</summary>
     internal async Task<Hash256?> FindProofEndAsync(ulong number, CancellationToken token) =>
-        await CallAsync(rollup, RollupCalls.Query("proofOf", number), token).ConfigureAwait(false) is { } answer
-            ? Decode(answer, static (ref reader) => reader.Hash(), 3 * Word)
-            : null;
+        (await FindAsync(rollup, RollupAbi.ProofOf(number), token).ConfigureAwait(false))?.Proof.Checkpoint;
 
     /// <summary>The proof of a checkpoint, if no veto can take it back: it pays, and so do all earlier ones.</summary>
     /// <param name="number">The checkpoint.</param>
@@ -180,39 +168,31 @@ public sealed class ProofReader(IL1Client client, Address rollup)
     }
 
     /// <summary>Whether a veto may have been lifted after a Unix time. A reorganisation can undo that.</summary>
-    internal async Task<bool> WasLiftedAfterAsync(ulong time, CancellationToken token) => time < Decode(
-        await CallAsync(rollup, RollupCalls.Query("payoutOf", 0UL), token).ConfigureAwait(false),
-        static (ref reader) => reader.UInt64(),
-        2 * Word);
+    internal async Task<bool> WasLiftedAfterAsync(ulong time, CancellationToken token) =>
+        time < (await ReadAsync(rollup, RollupAbi.PayoutOf(0UL), token).ConfigureAwait(false)).VetoLiftedAt;
 
     /// <summary>The places of the provers that have approved a statement on L1.</summary>
     internal async Task<ImmutableHashSet<int>> ReadApprovalsAsync(
         ProvingTerms terms, Hash256 statement, CancellationToken cancellationToken)
     {
-        Bytes call = ProofCalls.OfVerifier("approvals", new AbiTuple().Add(statement));
-        byte[] bits = Decode(
-            await CallAsync(terms.Verifier, call, cancellationToken).ConfigureAwait(false),
-            static (ref reader) => reader.Hash()).ToArray();
-        return [.. Enumerable.Range(0, terms.Provers.Length).Where(i => (bits[^(1 + (i / 8))] & (1 << (i % 8))) != 0)];
+        UInt256 bits = await ReadAsync(terms.Verifier, AttestedVerifierAbi.Approvals(statement), cancellationToken)
+            .ConfigureAwait(false);
+        return [.. Enumerable.Range(0, terms.Provers.Length).Where(i => !((bits >> i) & UInt256.One).IsZero)];
     }
 
-    private static T Decode<T>(Bytes? answer, Decoder<T> decode, ulong offset = 0)
-    {
-        Bytes data = answer.GetValueOrDefault();
-        AbiReader reader = new(data.Span[(int)Math.Min(offset, (ulong)data.Length)..]);
-        T value = decode(ref reader);
-        return reader.Failed ? throw new IOException(Malformed) : value;
-    }
+    private static L1Exception Malformed() =>
+        new(new L1Failure.Unavailable("L1's answer about proofs is malformed. Check that the endpoint is in sync."));
 
     /// <summary>An earlier proof can be open while this one pays, but for no longer than a challenge period.</summary>
     private async Task<bool> HasOutlastedEarlierAsync(AcceptedProof paying, ulong now, CancellationToken token) =>
         now - paying.PayableAt >= (_known ?? await ReadTermsAsync(token).ConfigureAwait(false)).ChallengePeriod;
 
-    /// <summary>Returns null if the call reverts.</summary>
-    private async Task<Bytes?> CallAsync(Address contract, Bytes data, CancellationToken token)
-    {
-        CallOutcome result = await client
-            .CallAsync(new L1Call(contract, data), BlockTag.Latest, token).ConfigureAwait(false);
-        return (result as CallOutcome.Returned)?.Data;
-    }
+    private async Task<T> ReadAsync<T>(Address contract, ContractView<T> view, CancellationToken token)
+        where T : struct => await FindAsync(contract, view, token).ConfigureAwait(false) ?? throw Malformed();
+
+    /// <summary>What a view returns; null where it reverts.</summary>
+    private async Task<T?> FindAsync<T>(Address contract, ContractView<T> view, CancellationToken token)
+        where T : struct =>
+        await client.CallAsync(new L1Call(contract, view.Data), BlockTag.Latest, token).ConfigureAwait(false)
+            is CallOutcome.Returned returned ? view.Read(returned.Data) ?? throw Malformed() : null;
 }

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -15,7 +15,7 @@ namespace Cloud.Settlement.Proving;
 /// <param name="clock">The contract's time.</param>
 internal sealed class ProverRoster(IL1Client client, ulong l1ChainId, Address rollup, RollupClock clock)
 {
-    private static readonly Hash256 Approved = ContractArtifact.AttestedVerifier.Topic("StatementApproved");
+    private static readonly Hash256 Approved = AttestedVerifierAbi.StatementApprovedTopic;
 
     private readonly ProofReader _reader = new(client, rollup);
     private readonly List<L1Log> _approvals = [];

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.L1.Bindings;
 using Cloud.L1.Blobs;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
@@ -54,14 +55,14 @@ public sealed record PublicationPayload(
     {
         if (Part > 0)
         {
-            return RollupCalls.PostBlobs();
+            return RollupAbi.PostBlobs;
         }
 
         Bytes propose = Parts == 0
             ? RollupCalls.Propose(parentBlobsHash, Signature, Header.Encode(), DepositCount, ProposerProof.Span)
             : RollupCalls.ProposeWith(
                 parentBlobsHash, Signature, Header.Encode(), DepositCount, ProposerProof.Span, [.. Enumerable.Range(1, Parts).Select(part => (IReadOnlyList<Hash256>)Layout.Of(VersionedHashes, part))]);
-        return Invalidation.IsEmpty ? propose : RollupCalls.Multicall([Invalidation, propose]);
+        return Invalidation.IsEmpty ? propose : RollupAbi.Multicall([Invalidation, propose]);
     }
 
     /// <summary>The stored form.</summary>

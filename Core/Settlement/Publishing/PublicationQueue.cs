@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -183,7 +183,7 @@ public sealed class PublicationQueue
             Hash256 id = Keccak256.Hash([.. posting.Calldata.Span, .. BitConverter.GetBytes(ledger.Version)]);
             IEnumerable<QueuedPublication> transactions = parts
                 .Select((blobs, i) => Transaction(
-                    id, new(id, i + 1), posting with { Calldata = RollupCalls.PostBlobs(), Blobs = blobs }))
+                    id, new(id, i + 1), posting with { Calldata = RollupAbi.PostBlobs, Blobs = blobs }))
                 .Append(Transaction(id, null, posting));
             ledger = ledger with { Queue = ledger.Queue.AddRange(transactions) };
         }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Committees;
@@ -21,8 +22,8 @@ public sealed class ProvenCheckpointReader(IL1Client client, Address rollup, Rol
     /// <param name="above">Number of a checkpoint: it and those before it are left out.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The checkpoints, oldest first; those are left out whose events are older than the first block.</returns>
-    public async Task<ImmutableArray<ProvenCheckpoint>> ReadAsync(ulong searchFrom, ulong above =
-        0, CancellationToken cancellationToken = default)
+    public async Task<ImmutableArray<ProvenCheckpoint>> ReadAsync(
+        ulong searchFrom, ulong above = 0, CancellationToken cancellationToken = default)
     {
         L1Block head = await client.GetHeadAsync(cancellationToken).ConfigureAwait(false);
 
@@ -43,12 +44,12 @@ public sealed class ProvenCheckpointReader(IL1Client client, Address rollup, Rol
         ImmutableArray<ProvenCheckpoint>.Builder found = ImmutableArray.CreateBuilder<ProvenCheckpoint>();
         foreach ((ulong number, CheckpointRecord record) in _records)
         {
-            Hash256? late =
-                await ContractWord.ReadAsync(client, rollup, RollupCalls.Query("latePublishers", record.Hash()), cancellationToken).ConfigureAwait(false);
+            Address? late = await client.ViewAsync(rollup, RollupAbi.LatePublishers(record.Hash()), cancellationToken)
+                .ConfigureAwait(false);
             if (_committees.TryGetValue(EpochOf(record), out Committee? committee))
             {
-                found.Add(new ProvenCheckpoint(
-                    number, record, committee, late is { IsZero: false } publisher ? ContractWord.ToAddress(in publisher) : committee.ProposerAt(record.Slot)));
+                Address publisher = late is { IsZero: false } other ? other : committee.ProposerAt(record.Slot);
+                found.Add(new ProvenCheckpoint(number, record, committee, publisher));
             }
         }
 
@@ -71,8 +72,7 @@ public sealed class ProvenCheckpointReader(IL1Client client, Address rollup, Rol
                 break;
             case RollupEvent.CheckpointProposed posted
                 when !_hasAll && !posted.Record.IsInsideBatch && !_records.ContainsKey(posted.Number):
-                Hash256? kept = await ContractWord
-                    .ReadAsync(client, rollup, RollupCalls.Query("provenHash", posted.Number), cancellationToken)
+                Hash256? kept = await client.ViewAsync(rollup, RollupAbi.ProvenHash(posted.Number), cancellationToken)
                     .ConfigureAwait(false);
                 if (kept == posted.Record.Hash())
                 {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
@@ -32,14 +33,11 @@ public sealed class PublicationFund(L1Sender sender, IL1Client client)
     /// <param name="fund">The fund.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The rollup; null for an address that is no fund.</returns>
-    public static async Task<Address?> FindRollupAsync(IL1Client client, Address fund, CancellationToken cancellationToken =
-        default)
+    public static async Task<Address?> FindRollupAsync(
+        IL1Client client, Address fund, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        Bytes call = ContractArtifact.PublicationFund.Selector("rollup");
-        return await ContractWord.ReadAsync(client, fund, call, cancellationToken).ConfigureAwait(false) is { } found
-            ? ContractWord.ToAddress(in found)
-            : null;
+        return await client.ViewAsync(fund, PublicationFundAbi.Rollup, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Has the fund pay for checkpoints, whoever posted them. What was paid already costs nothing.</summary>

@@ -1,6 +1,5 @@
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Rewards;
@@ -18,12 +17,8 @@ public sealed record PublicationReward(ulong Number, Address Publisher, Address 
     public static PublicationReward? Read(L1Log log)
     {
         ArgumentNullException.ThrowIfNull(log);
-        if (log.Topics.Length != 4 || log.Topics[0] != ContractArtifact.PublicationFund.Topic("Rewarded") || log.Data.Length != Hash256.Length)
-        {
-            return null;
-        }
-
-        Hash256 number = log.Topics[1];
-        return new PublicationReward((ulong)UInt256.FromBigEndian(Hash256.AsSpan(in number)), ContractWord.ToAddress(log.Topics[2]), ContractWord.ToAddress(log.Topics[3]), UInt256.FromBigEndian(log.Data.Span));
+        return PublicationFundAbi.RewardedEvent(log.Topics, log.Data) is var (number, publisher, to, amount)
+            ? new PublicationReward(number, publisher, to, amount)
+            : null;
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Provisioning;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -46,57 +47,46 @@ public sealed record DeployedRollup(Hash256 GenesisHash, RollupClock Clock, Addr
     /// <param name="rollup">The rollup contract.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="L1Exception">L1 does not answer, or the contract is no rollup.</exception>
-    public static async Task<DeployedRollup> ReadAsync(IL1Client client, Address rollup, CancellationToken cancellationToken =
-        default)
+    public static async Task<DeployedRollup> ReadAsync(
+        IL1Client client, Address rollup, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        Hash256[] words = new Hash256[Functions.Length];
-        for (int i = 0; i < Functions.Length; i++)
+        ulong version = await AskAsync(RollupAbi.Version).ConfigureAwait(false);
+        if (version is 0 or > RollupCalls.Version)
         {
-            Hash256? word = await ContractWord.ReadAsync(client, rollup, RollupCalls.Query(Functions[i]), cancellationToken).ConfigureAwait(false);
-            if (word is null || (i == 0 && ToUInt64(word.Value) is 0 or > RollupCalls.Version))
-            {
-                throw new L1Exception(new L1Failure.WrongVersion(rollup, RollupCalls.Version, i == 0 && word is { } got ? ToUInt64(got) : null));
-            }
-
-            words[i] = word.Value;
+            throw new L1Exception(new L1Failure.WrongVersion(rollup, RollupCalls.Version, version));
         }
 
-        RollupClock clock = new(ToUInt64(words[2]), (uint)ToUInt64(words[3]), (uint)ToUInt64(words[4]), (uint)ToUInt64(words[5]), (uint)ToUInt64(words[6]), (uint)ToUInt64(words[7]));
-        Address verifier = ContractWord.ToAddress(words[8]);
-        Hash256? needed = await ContractWord.ReadAsync(client, verifier, Verify("threshold"), cancellationToken)
-            .ConfigureAwait(false);
-        ImmutableArray<Address>.Builder provers = ImmutableArray.CreateBuilder<Address>();
-        while (needed is not null && provers.Count < MaxProvers)
+        Hash256 genesisHash = await AskAsync(RollupAbi.GenesisHash).ConfigureAwait(false);
+        RollupClock clock = new(
+            await AskAsync(RollupAbi.GenesisTime).ConfigureAwait(false),
+            (uint)await AskAsync(RollupAbi.SlotDuration).ConfigureAwait(false),
+            (uint)await AskAsync(RollupAbi.EpochSlots).ConfigureAwait(false),
+            (uint)await AskAsync(RollupAbi.InclusionWindow).ConfigureAwait(false),
+            (uint)await AskAsync(RollupAbi.CommitteeLag).ConfigureAwait(false),
+            (uint)await AskAsync(RollupAbi.ProofWindow).ConfigureAwait(false));
+        Address verifier = await AskAsync(RollupAbi.Verifier).ConfigureAwait(false);
+        ulong? needed =
+            await client.ViewAsync(verifier, AttestedVerifierAbi.Threshold, cancellationToken).ConfigureAwait(false);
+        List<Address> provers = [];
+
+        // Behind the last one the call reverts.
+        while (needed is not null && provers.Count < MaxProvers
+            && await client.ViewAsync(verifier, AttestedVerifierAbi.Provers((ulong)provers.Count), cancellationToken)
+                .ConfigureAwait(false) is { } prover)
         {
-            Hash256? word = await ContractWord
-                .ReadAsync(client, verifier, Verify("provers", (ulong)provers.Count), cancellationToken)
-                .ConfigureAwait(false);
-
-            // Behind the last one the call reverts.
-            if (word is null)
-            {
-                break;
-            }
-
-            provers.Add(ContractWord.ToAddress(word.Value));
+            provers.Add(prover);
         }
 
         DeployedRollup deployed =
-            new(words[1], clock, verifier, provers.ToImmutable(), needed is { } count ? (int)ToUInt64(count) : 0)
-            {
-                Version = ToUInt64(words[0]),
-            };
+            new(genesisHash, clock, verifier, [.. provers], (int)(needed ?? 0)) { Version = version };
         GenesisRecord? record =
             await GenesisRecord.ReadAsync(client, rollup, deployed.Contract, cancellationToken).ConfigureAwait(false);
         return deployed with { GenesisRecord = record };
+
+        async Task<T> AskAsync<T>(ContractView<T> view)
+            where T : struct =>
+            await client.ViewAsync(rollup, view, cancellationToken).ConfigureAwait(false)
+            ?? throw new L1Exception(new L1Failure.WrongVersion(rollup, RollupCalls.Version, null));
     }
-
-    private static ImmutableArray<string> Functions { get; } =
-        ["VERSION", "genesisHash", "genesisTime", "slotDuration", "epochSlots", "inclusionWindow", "committeeLag", "proofWindow", "verifier"];
-
-    private static Bytes Verify(string function, ulong? argument = null) =>
-        (argument is { } value ? new AbiTuple().Add(value) : new AbiTuple()).EncodeCall(ContractArtifact.AttestedVerifier.Selector(function).Span);
-
-    private static ulong ToUInt64(in Hash256 word) => (ulong)UInt256.FromBigEndian(Hash256.AsSpan(in word));
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
-using Cloud.L1.Abi;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -50,116 +51,48 @@ public sealed record RollupInspection(
     /// <param name="searchFrom">First L1 block that is searched for the committee's members.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>What it holds.</returns>
-    public static async Task<RollupInspection> ReadAsync(IL1Client client, Address rollup, int checkpoints, ulong searchFrom, CancellationToken cancellationToken =
-        default)
+    public static async Task<RollupInspection> ReadAsync(
+        IL1Client client,
+        Address rollup,
+        int checkpoints,
+        ulong searchFrom,
+        CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentOutOfRangeException.ThrowIfNegative(checkpoints);
         L1Block head = await client.GetHeadAsync(cancellationToken).ConfigureAwait(false);
-        Reading reading = new(client, rollup, head, cancellationToken);
+        PinnedViews views = new(client, rollup, BlockTag.Of(head.Number), cancellationToken);
         DeployedRollup deployed =
             await DeployedRollup.ReadAsync(client, rollup, cancellationToken).ConfigureAwait(false);
-        ImmutableArray<(string, UInt256)>.Builder parameters = ImmutableArray.CreateBuilder<(string, UInt256)>();
-        foreach (string name in NamesOf(deployed.Contract))
-        {
-            parameters.Add((name, await reading.NumberAsync(RollupCalls.Query(name)).ConfigureAwait(false)));
-        }
-
-        RollupTips tips = RollupTips.Read(await reading.CallAsync(RollupCalls.Query("tips")).ConfigureAwait(false))
-            ?? throw Wrong(rollup);
-        ImmutableArray<(ulong, Hash256)> ring = await reading.RingAsync(tips, checkpoints).ConfigureAwait(false);
-        ulong count = (ulong)await reading.NumberAsync(RollupCalls.Query("validatorCount")).ConfigureAwait(false);
-        ImmutableArray<Validator> validators = await reading.ValidatorsAsync(count).ConfigureAwait(false);
-        ulong? epoch = deployed.Clock.EpochAt(reading.Head.Timestamp);
-        Hash256 commitment = epoch is { } current ? await reading.WordAsync(RollupCalls.Query("committees", current))
-            .ConfigureAwait(false) : default;
+        ImmutableArray<(string, UInt256)> parameters =
+            await ReadParametersAsync(views, deployed.Contract).ConfigureAwait(false);
+        RollupTips? tips =
+            RollupTips.Read(await views.TryCallAsync(new(rollup, RollupAbi.Tips.Data)).ConfigureAwait(false));
+        views.Expect(tips is not null);
+        ulong count = await views.ReadAsync(RollupAbi.ValidatorCount).ConfigureAwait(false);
+        ulong? epoch = deployed.Clock.EpochAt(head.Timestamp);
+        Hash256 commitment = epoch is { } current
+            ? await views.ReadAsync(RollupAbi.Committees(current)).ConfigureAwait(false)
+            : default;
         return new RollupInspection(
-            reading.Head.Number,
+            head.Number,
             deployed,
-            parameters.ToImmutable(),
-            deployed.Clock.SlotAt(reading.Head.Timestamp),
+            parameters,
+            deployed.Clock.SlotAt(head.Timestamp),
             epoch,
             tips,
-            (ulong)await reading.NumberAsync(RollupCalls.Query("depositCount")).ConfigureAwait(false),
-            ring,
-            validators,
+            await views.ReadAsync(RollupAbi.DepositCount).ConfigureAwait(false),
+            await ReadRingAsync(views, tips, checkpoints).ConfigureAwait(false),
+            await ReadValidatorsAsync(views, count).ConfigureAwait(false),
             count,
-            commitment == default ? [] : await reading.CommitteeAsync(commitment, searchFrom).ConfigureAwait(false),
+            commitment == default ? [] : await FindMembersAsync().ConfigureAwait(false),
             commitment);
-    }
 
-    private static ImmutableArray<string> Names { get; } =
-        ["committeeSize", "churnLimit", "ringSize", "requiredStake", "equivocationPenalty", "publicationPenalty", "reporterReward", "exitDelay"];
-
-    private static ImmutableArray<string> NamesOfPortal { get; } = ["portal", "forcedAfter", "closeDelay"];
-
-    private static ImmutableArray<string> NamesOfGovernance { get; } = ["unbackedEther", "exitTime"];
-
-    private static ImmutableArray<string> NamesOf(IRollupContract contract) =>
-        [.. Names, .. contract.HasPortal ? NamesOfPortal : [], .. contract.IsGoverned ? NamesOfGovernance : []];
-
-    private static L1Exception Wrong(Address rollup) =>
-        new(new L1Failure.WrongVersion(rollup, RollupCalls.Version, null));
-
-    /// <summary>Calls of one contract on one block.</summary>
-    private sealed class Reading(IL1Client client, Address rollup, L1Block head, CancellationToken cancellationToken)
-    {
-        internal L1Block Head => head;
-
-        internal async Task<Bytes> CallAsync(Bytes call) =>
-            await client.CallAsync(new L1Call(rollup, call), BlockTag.Of(head.Number), cancellationToken)
-                .ConfigureAwait(false)
-                is CallOutcome.Returned returned ? returned.Data : throw Wrong(rollup);
-
-        internal async Task<Hash256> WordAsync(Bytes call)
+        // A committee's members stand only in the event of its drawing.
+        async Task<ImmutableArray<Address>> FindMembersAsync()
         {
-            Bytes data = await CallAsync(call).ConfigureAwait(false);
-            return data.Length == Hash256.Length ? new Hash256(data.Span) : throw Wrong(rollup);
-        }
-
-        internal async Task<UInt256> NumberAsync(Bytes call)
-        {
-            Hash256 word = await WordAsync(call).ConfigureAwait(false);
-            return UInt256.FromBigEndian(Hash256.AsSpan(in word));
-        }
-
-        internal async Task<ImmutableArray<(ulong Number, Hash256 Hash)>> RingAsync(RollupTips tips, int checkpoints)
-        {
-            ImmutableArray<(ulong, Hash256)>.Builder ring = ImmutableArray.CreateBuilder<(ulong, Hash256)>();
-            for (ulong number = tips.PendingNumber; number > 0 && ring.Count < checkpoints; number--)
-            {
-                // The contract answers zero below the proven checkpoint, and inside a batch.
-                Hash256 hash = await WordAsync(RollupCalls.Query("checkpointHash", number)).ConfigureAwait(false);
-                if (hash != default)
-                {
-                    ring.Add((number, hash));
-                }
-                else if (number < tips.ProvenNumber)
-                {
-                    break;
-                }
-            }
-
-            return ring.ToImmutable();
-        }
-
-        internal async Task<ImmutableArray<Validator>> ValidatorsAsync(ulong count)
-        {
-            ImmutableArray<Validator>.Builder validators = ImmutableArray.CreateBuilder<Validator>();
-            for (ulong i = 0; i < Math.Min(count, MostValidators); i++)
-            {
-                Hash256 word = await WordAsync(RollupCalls.Query("validatorAt", i)).ConfigureAwait(false);
-                Address address = ContractWord.ToAddress(in word);
-                validators.Add(Read(address, await CallAsync(RollupCalls.Query("validators", address)).ConfigureAwait(false)));
-            }
-
-            return validators.ToImmutable();
-        }
-
-        /// <summary>A committee's members stand in the event of its drawing only; it is found from the newest block backwards.</summary>
-        internal async Task<ImmutableArray<Address>> CommitteeAsync(Hash256 commitment, ulong searchFrom)
-        {
-            await foreach (ImmutableArray<L1Log> logs in LogSearch.BackwardsAsync(client, rollup, searchFrom, head.Number, cancellationToken).ConfigureAwait(false))
+            await foreach (ImmutableArray<L1Log> logs in LogSearch
+                .BackwardsAsync(client, rollup, searchFrom, head.Number, cancellationToken).ConfigureAwait(false))
             {
                 foreach (L1Log log in logs)
                 {
@@ -172,12 +105,71 @@ public sealed record RollupInspection(
 
             return [];
         }
+    }
 
-        private Validator Read(in Address address, Bytes data)
+    private static async Task<ImmutableArray<(string, UInt256)>> ReadParametersAsync(
+        PinnedViews views, IRollupContract contract)
+    {
+        List<(string, UInt256)> all =
+        [
+            ("committeeSize", await views.ReadAsync(RollupAbi.CommitteeSize).ConfigureAwait(false)),
+            ("churnLimit", await views.ReadAsync(RollupAbi.ChurnLimit).ConfigureAwait(false)),
+            ("ringSize", await views.ReadAsync(RollupAbi.RingSize).ConfigureAwait(false)),
+            ("requiredStake", await views.ReadAsync(RollupAbi.RequiredStake).ConfigureAwait(false)),
+            ("equivocationPenalty", await views.ReadAsync(RollupAbi.EquivocationPenalty).ConfigureAwait(false)),
+            ("publicationPenalty", await views.ReadAsync(RollupAbi.PublicationPenalty).ConfigureAwait(false)),
+            ("reporterReward", await views.ReadAsync(RollupAbi.ReporterReward).ConfigureAwait(false)),
+            ("exitDelay", await views.ReadAsync(RollupAbi.ExitDelay).ConfigureAwait(false)),
+        ];
+        if (contract.HasPortal)
         {
-            AbiReader reader = new(data.Span);
-            Validator validator = new(address, reader.Address(), reader.UInt256());
-            return reader.Failed ? throw Wrong(rollup) : validator;
+            Address portal = await views.ReadAsync(RollupAbi.Portal).ConfigureAwait(false);
+            all.Add(("portal", UInt256.FromBigEndian(portal.ToArray())));
+            all.Add(("forcedAfter", await views.ReadAsync(RollupAbi.ForcedAfter).ConfigureAwait(false)));
+            all.Add(("closeDelay", await views.ReadAsync(RollupAbi.CloseDelay).ConfigureAwait(false)));
         }
+
+        if (contract.IsGoverned)
+        {
+            all.Add(("unbackedEther", await views.ReadAsync(RollupAbi.UnbackedEther).ConfigureAwait(false)));
+            all.Add(("exitTime", await views.ReadAsync(RollupAbi.ExitTime).ConfigureAwait(false)));
+        }
+
+        return [.. all];
+    }
+
+    private static async Task<ImmutableArray<(ulong Number, Hash256 Hash)>> ReadRingAsync(
+        PinnedViews views, RollupTips tips, int checkpoints)
+    {
+        ImmutableArray<(ulong, Hash256)>.Builder ring = ImmutableArray.CreateBuilder<(ulong, Hash256)>();
+        for (ulong number = tips.PendingNumber; number > 0 && ring.Count < checkpoints; number--)
+        {
+            // The contract answers zero below the proven checkpoint, and inside a batch.
+            Hash256 hash = await views.ReadAsync(RollupAbi.CheckpointHash(number)).ConfigureAwait(false);
+            if (hash != default)
+            {
+                ring.Add((number, hash));
+            }
+            else if (number < tips.ProvenNumber)
+            {
+                break;
+            }
+        }
+
+        return ring.ToImmutable();
+    }
+
+    private static async Task<ImmutableArray<Validator>> ReadValidatorsAsync(PinnedViews views, ulong count)
+    {
+        ImmutableArray<Validator>.Builder validators = ImmutableArray.CreateBuilder<Validator>();
+        for (ulong i = 0; i < Math.Min(count, MostValidators); i++)
+        {
+            Address address = await views.ReadAsync(RollupAbi.ValidatorAt(i)).ConfigureAwait(false);
+            (Address withdrawer, UInt256 stake, _, _, _) =
+                await views.ReadAsync(RollupAbi.Validators(address)).ConfigureAwait(false);
+            validators.Add(new Validator(address, withdrawer, stake));
+        }
+
+        return validators.ToImmutable();
     }
 }

@@ -1,4 +1,4 @@
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -45,10 +45,11 @@ internal sealed class EvidenceCalls(IL1Client client, Address rollup)
         SignedSkip skip = evidence.Skip;
         CompactSignature commit = CompactSignature.From(evidence.Commit);
         CompactSignature skipped = CompactSignature.From(skip.Signature);
-        Bytes judged = new AbiTuple().Add(evidence.Slot).Add((ulong)evidence.Index).Add(evidence.Producer)
-            .Add(RollupCalls.Encode(new EquivocatingMessage(evidence.ProposalHash, commit)))
-            .Add(new AbiTuple().Add(skip.Slot).Add((ulong)skip.Index).Add(skip.ToSlot).Add(skipped.R).Add(skipped.Vs))
-            .EncodeCall(ContractArtifact.FaultJudge.Selector("slashSkippedCommit").Span);
-        return new AbiTuple().AddBytes(judged.Span).EncodeCall(ContractArtifact.Rollup.Selector("slash").Span);
+        return RollupAbi.Slash(FaultJudgeAbi.SlashSkippedCommit(
+            evidence.Slot,
+            (ulong)evidence.Index,
+            evidence.Producer,
+            new EquivocatingMessage(evidence.ProposalHash, commit).ToAbi(),
+            new(skip.Slot, (ulong)skip.Index, skip.ToSlot, skipped.R, skipped.Vs)));
     }
 }

@@ -1,3 +1,5 @@
+using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
@@ -17,9 +19,6 @@ public sealed record Penalties(ulong Equivocation, ulong Withholding, ulong Rewa
 {
     private const ulong BasisPoints = 10_000;
 
-    private static readonly string[] Functions =
-        ["VERSION", "equivocationPenalty", "withholdingPenalty", "reporterReward", "requiredStake"];
-
     /// <summary>Reads them from L1's newest block. Governance can change them.</summary>
     /// <param name="client">L1.</param>
     /// <param name="rollup">The rollup contract.</param>
@@ -29,20 +28,18 @@ public sealed record Penalties(ulong Equivocation, ulong Withholding, ulong Rewa
         IL1Client client, Address rollup, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        UInt256[] words = new UInt256[Functions.Length];
-        for (int i = 0; i < words.Length; i++)
-        {
-            Hash256? word = await ContractWord
-                .ReadAsync(client, rollup, RollupCalls.Query(Functions[i]), cancellationToken).ConfigureAwait(false);
-
-            // A contract without calls has no penalty for withholding.
-            words[i] = word is { } value ? UInt256.FromBigEndian(value.ToArray()) : default;
-        }
-
+        ulong? version = await client.ViewAsync(rollup, RollupAbi.Version, cancellationToken).ConfigureAwait(false);
+        UInt256? stake =
+            await client.ViewAsync(rollup, RollupAbi.RequiredStake, cancellationToken).ConfigureAwait(false);
         return new Penalties(
-            Share(words[1]), Share(words[2]), Share(words[3]), words[0] < 3UL ? words[4] : (UInt256?)null);
+            await ShareAsync(RollupAbi.EquivocationPenalty).ConfigureAwait(false),
+            await ShareAsync(RollupAbi.WithholdingPenalty).ConfigureAwait(false),
+            await ShareAsync(RollupAbi.ReporterReward).ConfigureAwait(false),
+            version is { } known && ContractVersions.Of(known).IsGoverned ? null : stake.GetValueOrDefault());
 
-        static ulong Share(in UInt256 word) => (ulong)UInt256.Min(word, BasisPoints);
+        // A contract without calls has no penalty for withholding.
+        async Task<ulong> ShareAsync(ContractView<ulong> view) =>
+            Math.Min(await client.ViewAsync(rollup, view, cancellationToken).ConfigureAwait(false) ?? 0, BasisPoints);
     }
 
     /// <summary>What one more fault takes from a validator.</summary>

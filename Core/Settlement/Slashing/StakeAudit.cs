@@ -1,4 +1,5 @@
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -23,7 +24,7 @@ internal sealed class StakeAudit(StoredWatcher watcher)
     private const ulong ValidatorsSlot = 1;
     private static readonly Range DepositBytes = 7..19;
 
-    private static readonly Hash256 Registered = ContractArtifact.Rollup.Topic("ValidatorRegistered");
+    private static readonly Hash256 Registered = RollupAbi.ValidatorRegisteredTopic;
 
     private readonly Dictionary<Address, Finding> _findings = [];
     private Penalties? _terms;

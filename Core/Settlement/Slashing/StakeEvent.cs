@@ -1,4 +1,4 @@
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
@@ -15,10 +15,10 @@ internal sealed record StakeEvent(StakeEventKind Kind, Address Validator, L1Bloc
 {
     private static readonly Dictionary<Hash256, StakeEventKind> SeatTopics = new()
     {
-        [ContractArtifact.Rollup.Topic("AbsentValidatorRemoved")] = StakeEventKind.RemovedAbsent,
-        [ContractArtifact.Rollup.Topic("AbsenceReported")] = StakeEventKind.ReportedAbsent,
-        [ContractArtifact.Rollup.Topic("AbsenceAnswered")] = StakeEventKind.Answered,
-        [ContractArtifact.Rollup.Topic("ValidatorExiting")] = StakeEventKind.Exit,
+        [RollupAbi.AbsentValidatorRemovedTopic] = StakeEventKind.RemovedAbsent,
+        [RollupAbi.AbsenceReportedTopic] = StakeEventKind.ReportedAbsent,
+        [RollupAbi.AbsenceAnsweredTopic] = StakeEventKind.Answered,
+        [RollupAbi.ValidatorExitingTopic] = StakeEventKind.Exit,
     };
 
     /// <summary>The slot of the fault; null where the contract names none.</summary>

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Governance;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -41,7 +41,7 @@ internal sealed class RepaymentKeeper(L1Sender sender, ulong l1ChainId, Address 
             ? []
             : [
                 .. roster.Provers.Except(payees).Except(roster.Enrolled.Select(static one => one.Account))
-                    .Select(prover => StepOf($"the enrolment of prover {prover}", RepaymentCalls.EnrolProver(prover))),
+                .Select(prover => StepOf($"the enrolment of prover {prover}", TreasuryAbi.EnrolProver(prover))),
                 .. Claims(roster.Enrolled, head),
             ];
     }
@@ -69,8 +69,7 @@ internal sealed class RepaymentKeeper(L1Sender sender, ulong l1ChainId, Address 
             if (worker?.KeysHash != RepaymentCalls.HashOf(keys))
             {
                 // A reorganisation can bring former keys back too, but it does not raise the nonce.
-                Bytes answer = await views.CallAsync(RepaymentCalls.Nonce(own.Address)).ConfigureAwait(false);
-                ulong nonce = new AbiReader(answer.Span).UInt64();
+                ulong nonce = await views.ReadAsync(TreasuryAbi.Nonces(own.Address)).ConfigureAwait(false);
                 if (worker is not null && _signed.TryGetValue(own.Address, out ulong signed) && nonce > signed + 1)
                 {
                     shared.Add(own.Address);
@@ -90,7 +89,7 @@ internal sealed class RepaymentKeeper(L1Sender sender, ulong l1ChainId, Address 
     /// <summary>Null for the treasury of an earlier release, which lacks the function.</summary>
     private async Task<RepaymentCalls.Roster?> ReadRosterAsync(PinnedViews views)
     {
-        Bytes answer = await views.TryCallAsync(new L1Call(treasury, RepaymentCalls.Workers)).ConfigureAwait(false);
+        Bytes answer = await views.TryCallAsync(new L1Call(treasury, TreasuryAbi.Workers.Data)).ConfigureAwait(false);
         RepaymentCalls.Roster? roster = RepaymentCalls.ReadWorkers(answer);
         views.Expect(roster is not null || answer.Length == 0);
         return roster;
@@ -98,7 +97,7 @@ internal sealed class RepaymentKeeper(L1Sender sender, ulong l1ChainId, Address 
 
     private IEnumerable<Step> Claims(IEnumerable<RepaymentCalls.Worker> workers, L1Block head) => workers
         .Where(one => VaultRules.IsWorthClaiming(one.Share, head, sender.Policy.MinTip))
-        .Select(one => StepOf($"the repayment of {one.Account}", RepaymentCalls.Repay(one.Account)));
+        .Select(one => StepOf($"the repayment of {one.Account}", TreasuryAbi.Repay(one.Account)));
 
     private Step StepOf(string name, Bytes data) => new(name, token => _caller.SendAsync(data, null, token));
 

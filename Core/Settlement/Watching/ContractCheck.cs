@@ -1,4 +1,5 @@
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -19,8 +20,8 @@ namespace Cloud.Settlement.Watching;
 /// <param name="token">Ends the wait.</param>
 internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag at, CancellationToken token)
 {
-    private static readonly Hash256 CallTopic = ContractArtifact.Rollup.Topic("CheckpointCalled");
-    private static readonly Hash256 RegistrationTopic = ContractArtifact.Rollup.Topic("ValidatorRegistered");
+    private static readonly Hash256 CallTopic = RollupAbi.CheckpointCalledTopic;
+    private static readonly Hash256 RegistrationTopic = RollupAbi.ValidatorRegisteredTopic;
 
     /// <summary>Finds a difference.</summary>
     /// <param name="state">What the events up to the block gave.</param>
@@ -31,7 +32,7 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
         RollupState state, IReadOnlyList<WatchedBlock> added, IReadOnlyList<WatchedBlock>? doubted)
     {
         RollupEvent[] events = [.. added.SelectMany(static block => block.Events).Select(static one => one.Event)];
-        Bytes tips = await AskAsync("tips").ConfigureAwait(false);
+        Bytes tips = await AskAsync(RollupAbi.Tips.Data).ConfigureAwait(false);
 
         // The block may be older than the contract.
         bool isUntouched = state.Pending.Number == 0 && state.Inbox.Count == 0 && state.Committees.IsEmpty;
@@ -57,7 +58,7 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
             found.ToDictionary(static one => one.Epoch, static one => new CommitteeTree(one).Commitment);
         if ((commitments.Count == 0
                 && !events.Any(static one => one.Event is RollupEvent.CommitteeDrawn or RollupEvent.CheckpointProposed))
-            || NumberIn(await AskAsync("epochSlots").ConfigureAwait(false)) is not (> 0 and ulong epochSlots))
+            || await ReadAsync(RollupAbi.EpochSlots).ConfigureAwait(false) is not (> 0 and ulong epochSlots))
         {
             return null;
         }
@@ -78,17 +79,8 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
         return await InCommitmentsAsync(commitments).ConfigureAwait(false);
     }
 
-    private static Hash256 WordIn(Bytes answer) => answer.Length == Hash256.Length ? new Hash256(answer.Span) : default;
-
     private static bool Has(RollupState state, Hash256 called) =>
         state.Calls.Exists(call => call.PayloadHash == called);
-
-    private static ulong? NumberIn(Bytes answer)
-    {
-        AbiReader reader = new(answer.Span);
-        ulong number = reader.UInt64();
-        return reader.Failed ? null : number;
-    }
 
     private async Task<string?> InCheckpointsAsync(RollupState state, RollupTips? tips)
     {
@@ -97,7 +89,8 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
             : tips.PendingNumber != pending
                 ? $"checkpoint {pending} as the last one, and the contract has {tips.PendingNumber}"
             : tips.ProvenNumber != proven ? $"checkpoint {proven} as proven, and the contract has {tips.ProvenNumber}"
-            : WordIn(await AskAsync("checkpointHash", pending).ConfigureAwait(false)) != state.Pending.Record.Hash()
+            : await ReadHashAsync(RollupAbi.CheckpointHash(pending))
+                .ConfigureAwait(false) != state.Pending.Record.Hash()
                 ? $"another checkpoint {pending} than the contract's"
             : null;
     }
@@ -105,10 +98,10 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
     private async Task<string?> InMessagesAsync(RollupState state, bool comparesHash)
     {
         ulong count = state.Inbox.Count;
-        return NumberIn(await AskAsync("depositCount").ConfigureAwait(false)) != count
+        return await ReadAsync(RollupAbi.DepositCount).ConfigureAwait(false) != count
                 ? $"{count} messages to L2, and the contract has another number of them"
             : comparesHash && count > 0
-                && WordIn(await AskAsync("inHashOf", count).ConfigureAwait(false)) != state.Inbox.InHash
+                && await ReadHashAsync(RollupAbi.InHashOf(count)).ConfigureAwait(false) != state.Inbox.InHash
                 ? "other messages to L2 than the contract's"
             : null;
     }
@@ -117,7 +110,7 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
     {
         // A drawing fills the epochs from the current one on, so a missing committee is at one of these places.
         SortedSet<ulong> next = [state.Committees.IsEmpty ? 0 : state.Committees.Keys.Last() + 1];
-        ulong? current = NumberIn(await AskAsync("currentEpoch").ConfigureAwait(false));
+        ulong? current = await ReadAsync(RollupAbi.CurrentEpoch).ConfigureAwait(false);
         next.Add(current ?? next.Min);
         Dictionary<ulong, Hash256> commitments = [];
         foreach ((ulong epoch, Committee committee) in state.Committees.Where(one => doubtsAll && one.Key >= current))
@@ -144,7 +137,7 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
     {
         foreach ((ulong epoch, Hash256 commitment) in commitments)
         {
-            if (WordIn(await AskAsync("committees", epoch).ConfigureAwait(false)) != commitment)
+            if (await ReadHashAsync(RollupAbi.Committees(epoch)).ConfigureAwait(false) != commitment)
             {
                 return commitment.IsZero
                     ? $"no committee of epoch {epoch}, and the contract has one"
@@ -163,9 +156,8 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
         foreach (Address validator in
             newest.OfType<RollupEvent.EquivocationProven>().Select(static proven => proven.Validator).Distinct())
         {
-            if (await CallAsync(RollupCalls.Query("validators", validator)).ConfigureAwait(false)
-                    is CallOutcome.Returned returned
-                && RegisteredValidator.Read(validator, returned.Data.Span)
+            if (await ReadAsync(RollupAbi.Validators(validator)).ConfigureAwait(false) is { } entry
+                && RegisteredValidator.Of(validator, entry)
                     is { Status: RegistrationStatus.Queued or RegistrationStatus.Active })
             {
                 return $"a punishment of {validator}, which the contract has not ejected";
@@ -177,9 +169,8 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
 
     private async Task<string?> InCallsAsync(RollupState state, WatchedBlock[] blocks)
     {
-        Bytes answer = await AskAsync("calledCheckpoint").ConfigureAwait(false);
-        Hash256 called =
-            answer.IsEmpty ? await FindOthersCallAsync(state, blocks).ConfigureAwait(false) : WordIn(answer);
+        Hash256 called = await ReadAsync(RollupAbi.CalledCheckpoint).ConfigureAwait(false)
+            ?? await FindOthersCallAsync(state, blocks).ConfigureAwait(false);
         return called.IsZero || Has(state, called) ? null
             : $"no call for checkpoint {called}, and the contract has one";
     }
@@ -192,7 +183,7 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
             .. blocks.Select(static block => block.Header).Where(header =>
                 header.LogsBloom.MayContain(rollup.ToArray()) && header.LogsBloom.MayContain(CallTopic.ToArray())),
         ];
-        return suspects.Length > 0 && NumberIn(await AskAsync("VERSION").ConfigureAwait(false)) is { } version
+        return suspects.Length > 0 && await ReadAsync(RollupAbi.Version).ConfigureAwait(false) is { } version
             ? await ContractVersions.Of(version)
                 .FindUnlistedCallAsync(client, rollup, at, suspects, called => Has(state, called), token)
                 .ConfigureAwait(false)
@@ -200,10 +191,15 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
     }
 
     /// <summary>What a view returns; nothing where it reverts, as an older version's does.</summary>
-    private async Task<Bytes> AskAsync(string function, ulong? argument = null) =>
-        await CallAsync(RollupCalls.Query(function, argument)).ConfigureAwait(false) is CallOutcome.Returned returned
-            ? returned.Data
-            : default;
+    private async Task<Bytes> AskAsync(Bytes data) =>
+        await CallAsync(data).ConfigureAwait(false) is CallOutcome.Returned returned ? returned.Data : default;
+
+    /// <summary>Zero where the contract gives none.</summary>
+    private async Task<Hash256> ReadHashAsync(ContractView<Hash256> view) =>
+        await ReadAsync(view).ConfigureAwait(false) ?? default;
+
+    private Task<T?> ReadAsync<T>(ContractView<T> view)
+        where T : struct => client.ViewAsync(rollup, view, at, token);
 
     private Task<CallOutcome> CallAsync(Bytes data) => client.CallAsync(new L1Call(rollup, data), at, token);
 }

@@ -182,7 +182,8 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
             if (inBlock.Key < range.From || inBlock.Key > range.To
                 || inBlock.Any(log => log.BlockHash != header.Hash || log.Address != range.Contract))
             {
-                throw new L1Exception(new L1Failure.Lie(l1.Endpoint, $"its events of block {inBlock.Key} are not those asked for"));
+                throw new L1Exception(
+                    new L1Failure.Lie(l1.Endpoint, $"its events of block {inBlock.Key} are not those asked for"));
             }
 
             blocks.Add(new LoggedBlock(header, [.. inBlock], 0));

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -49,9 +50,9 @@ internal sealed class OriginSearch(IL1Client client, WatcherOptions options)
         L1Block head, CancellationToken token)
     {
         L1Block last = await ReadBlockAsync(Last, token).ConfigureAwait(false);
-        Hash256 epochSlots = await CallAsync("epochSlots", null, head, token).ConfigureAwait(false);
+        ulong epochSlots = await ReadAsync(RollupAbi.EpochSlots, head, token).ConfigureAwait(false);
         _messagesBelow = await CountMessagesAsync(head, token).ConfigureAwait(false);
-        _epochSlots = Math.Max(1, NumberIn(epochSlots));
+        _epochSlots = Math.Max(1, epochSlots);
         ulong range = Math.Min(Range, options.LogRange);
         for (ulong end = Last + 1; end > options.DeploymentBlock && !HasAll;)
         {
@@ -80,8 +81,6 @@ internal sealed class OriginSearch(IL1Client client, WatcherOptions options)
 
         return (new L1BlockRef(last.Number, last.Hash), await BuildAsync(last, head, token).ConfigureAwait(false));
     }
-
-    private static ulong NumberIn(Hash256 word) => new AbiReader(word.ToArray()).UInt64();
 
     /// <summary>Takes the next older event.</summary>
     private void Add(L1Log log)
@@ -134,7 +133,7 @@ internal sealed class OriginSearch(IL1Client client, WatcherOptions options)
             checkpoints.AddRange(PostedCheckpoint.In(block, [found.Log]));
         }
 
-        Hash256 inHash = await CallAsync("inHashOf", _messagesBelow, head, token).ConfigureAwait(false);
+        Hash256 inHash = await ReadAsync(RollupAbi.InHashOf(_messagesBelow), head, token).ConfigureAwait(false);
         RollupState state = RollupState.Restore(Inbox.After(_messagesBelow, inHash), checkpoints, [], [], []);
         foreach ((RollupEvent read, L1Log log) in Enumerable.Reverse(_others))
         {
@@ -167,19 +166,14 @@ internal sealed class OriginSearch(IL1Client client, WatcherOptions options)
             }
         }
 
-        return NumberIn(await CallAsync("depositCount", null, head, token).ConfigureAwait(false));
+        return await ReadAsync(RollupAbi.DepositCount, head, token).ConfigureAwait(false);
     }
 
-    private async Task<Hash256> CallAsync(
-        string function, ulong? argument, L1Block at, CancellationToken token)
-    {
-        L1Call call = new(options.Rollup, RollupCalls.Query(function, argument));
-        CallOutcome outcome = await client.CallAsync(call, BlockTag.Of(at.Number), token).ConfigureAwait(false);
-        return outcome is CallOutcome.Returned { Data: { Length: Hash256.Length } word }
-            ? new Hash256(word.Span)
-            : throw new L1Exception(
-                new L1Failure.Lie(client.Endpoint, $"the rollup's contract does not answer {function}"));
-    }
+    private async Task<T> ReadAsync<T>(ContractView<T> view, L1Block at, CancellationToken token)
+        where T : struct =>
+        await client.ViewAsync(options.Rollup, view, BlockTag.Of(at.Number), token).ConfigureAwait(false)
+        ?? throw new L1Exception(
+            new L1Failure.Lie(client.Endpoint, $"the rollup's contract does not answer the call {view.Data}"));
 
     private async Task<L1Block> ReadBlockAsync(ulong number, CancellationToken token) =>
         await client.GetBlockAsync(BlockTag.Of(number), token).ConfigureAwait(false)

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -44,7 +44,7 @@ public static class PostedBlobs
             return [];
         }
 
-        ReadOnlySpan<byte> selector = ContractArtifact.Rollup.Selector("proposeWith").Span;
+        ReadOnlySpan<byte> selector = RollupAbi.ProposeWithSelector.Span;
         ReadOnlySpan<byte> own = MemoryMarshal.AsBytes(transaction.BlobHashes.AsSpan());
         ReadOnlySpan<byte> rest = transaction.Input.Span;
         ArrayBufferWriter<byte> list = new();
@@ -139,7 +139,7 @@ public static class PostedBlobs
     internal static async IAsyncEnumerable<ImmutableArray<L1Log>> ListAsync(
         IL1Client client, Address rollup, PostedCheckpoint posted, [EnumeratorCancellation] CancellationToken token)
     {
-        Hash256 topic = ContractArtifact.Rollup.Topic("BlobsPosted");
+        Hash256 topic = RollupAbi.BlobsPostedTopic;
         for (ulong range = FirstRange, end = posted.Block.Number + 1; range <= MostBlocks && end > 0; range *= 2)
         {
             ulong from = posted.Block.Number - Math.Min(posted.Block.Number, range);

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Governance;
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -26,10 +26,10 @@ internal sealed class Revocations(ImmutableArray<(ulong Kept, ulong Block, ulong
         IL1Client client, Address rollup, CancellationToken token)
     {
         PinnedViews views = new(client, rollup, BlockTag.Latest, token);
-        L1Call call = new(rollup, RollupCalls.Query("revocations"));
+        L1Call call = new(rollup, RollupAbi.Revocations.Data);
         Bytes answer = await views.TryCallAsync(call).ConfigureAwait(false);
         bool isOlder = answer.IsEmpty
-            && !ContractVersions.Of(await views.NumberAsync("VERSION").ConfigureAwait(false)).HasRemedies;
+            && !ContractVersions.Of(await views.ReadAsync(RollupAbi.Version).ConfigureAwait(false)).HasRemedies;
         if (answer.IsEmpty && !isOlder)
         {
             answer = await views.TryCallAsync(call).ConfigureAwait(false);
@@ -84,20 +84,9 @@ internal sealed class Revocations(ImmutableArray<(ulong Kept, ulong Block, ulong
         log => RollupEvent.Read(log) is RollupEvent.EpochProven proof
             && FindKeptBelow(proof.To, log.BlockNumber) is not null);
 
-    private static Revocations Decode(Bytes answer, string endpoint)
-    {
-        // The array's offset and length come first.
-        AbiReader reader = new(answer.Span);
-        List<(ulong, ulong, ulong)> entries = [];
-        for ((_, ulong left) = (reader.UInt64(), reader.UInt64()); left > 0 && !reader.Failed; left--)
-        {
-            entries.Add((reader.UInt64(), reader.UInt64(), reader.UInt64()));
-        }
-
-        return reader.Failed
-            ? throw new L1Exception(new L1Failure.Lie(endpoint, "it gives no valid list of revocations"))
-            : new([.. entries]);
-    }
+    private static Revocations Decode(Bytes answer, string endpoint) => RollupAbi.Revocations.Read(answer) is { } list
+        ? new([.. list.Select(static one => (one.Kept, one.BlockNumber, one.Time))])
+        : throw new L1Exception(new L1Failure.Lie(endpoint, "it gives no valid list of revocations"));
 
     private bool Has(ulong kept, ulong block) => all.Any(one => one.Kept == kept && one.Block == block);
 }

@@ -247,7 +247,8 @@ public sealed class RollupWatcher : IWatchSteps
         await revoked.ConfirmAsync(kept, _client, _options.Rollup, token).ConfigureAwait(false);
         IsOutdated = TryRevokeStored(revoked, kept);
         _mustStartAgain = !IsOutdated;
-        throw new L1Exception(new L1Failure.Unavailable($"L1 has revoked the proofs above checkpoint {kept}; going back."));
+        throw new L1Exception(
+            new L1Failure.Unavailable($"L1 has revoked the proofs above checkpoint {kept}; going back."));
     }
 
     private async Task StartTrackingAsync(ulong at, CancellationToken cancellationToken)

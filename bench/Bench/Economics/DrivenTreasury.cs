@@ -1,5 +1,6 @@
 using System.Numerics;
 using Cloud.Deployment.Genesis;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
@@ -50,7 +51,7 @@ internal sealed class DrivenTreasury(DrivenRollup rollup)
         UInt256 fees = rollup.Chain.ReadVault();
         await rollup.L1.SetBalanceAsync(_treasury, fees, token);
         CallOutcome answer =
-            await _client.CallAsync(new(_treasury, RepaymentCalls.Workers), BlockTag.Latest, token);
+            await _client.CallAsync(new(_treasury, TreasuryAbi.Workers.Data), BlockTag.Latest, token);
         Dictionary<Address, double> shares = RepaymentCalls.ReadWorkers(((CallOutcome.Returned)answer).Data)!.Enrolled
             .ToDictionary(static one => one.Account, static one => (double)(BigInteger)one.Share);
         List<(string Name, double Share, double Cost)> rows = [];
@@ -58,7 +59,7 @@ internal sealed class DrivenTreasury(DrivenRollup rollup)
         {
             foreach (Address worker in workers)
             {
-                _ = await _sender.SendAsync(new L1Request(_treasury, RepaymentCalls.Repay(worker)), token);
+                _ = await _sender.SendAsync(new L1Request(_treasury, TreasuryAbi.Repay(worker)), token);
             }
 
             rows.Add((name, workers.Sum(one => shares[one]), payments.Sum(one => one.From == key ? one.Wei : 0)));

@@ -62,7 +62,8 @@ internal sealed class PricedL1(AnvilProcess anvil, L1Prices prices) : IJsonRpc
         switch (method)
         {
             case "eth_config":
-                throw new L1Exception(new L1Failure.Refused(Endpoint, method, L1Failure.Refused.MethodNotFound, "not found", default));
+                throw new L1Exception(
+                    new L1Failure.Refused(Endpoint, method, L1Failure.Refused.MethodNotFound, "not found", default));
             case "eth_blobBaseFee":
                 return Quantity(Prices.BlobBaseFee);
             case "eth_maxPriorityFeePerGas":

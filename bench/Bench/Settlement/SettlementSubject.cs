@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Cloud.Deployment.Provisioning;
+using Cloud.Harness;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -234,7 +235,7 @@ public sealed class SettlementSubject : ISubject
     private static async Task<byte[]> SignProofAsync(
         AnvilProcess anvil, Address rollup, Address verifier, CancellationToken cancellation)
     {
-        CallOutcome answer = await anvil.Client.CallAsync(new L1Call(rollup, RollupCalls.Query("proofStatement", Slots)), BlockTag.Latest, cancellation).ConfigureAwait(false);
+        CallOutcome answer = await anvil.Client.CallAsync(new L1Call(rollup, ByName.Rollup("proofStatement", Slots)), BlockTag.Latest, cancellation).ConfigureAwait(false);
         Hash256 statement = new(((CallOutcome.Returned)answer).Data.Span);
         byte[] proof = new byte[Hash256.Length + CompactSignature.Length];
         proof[Hash256.Length - 1] = 1;

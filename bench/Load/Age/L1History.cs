@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Deployment.Genesis;
+using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -70,7 +71,7 @@ internal sealed class L1History : IJsonRpc
             "eth_getLogs" => LogsOf(NumberOf(first["fromBlock"])!.Value, NumberOf(first["toBlock"])!.Value),
 
             // It has no contract, so a watcher has nothing to compare its events with.
-            "eth_call" when $"{first["data"] ?? first["input"]}" == $"{RollupCalls.Query("epochSlots")}" => "0x",
+            "eth_call" when $"{first["data"] ?? first["input"]}" == $"{ByName.Rollup("epochSlots")}" => "0x",
 
             // The empty list of revocations.
             "eth_call" => JsonValue.Create($"0x{32:x64}{0:x64}"),

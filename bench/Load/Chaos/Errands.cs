@@ -100,7 +100,7 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
     }
 
     private async Task<Bytes> AskAsync(string function, BlockTag block) =>
-        await l1.Client.CallAsync(new(site.Rollup, RollupCalls.Query(function)), block)
+        await l1.Client.CallAsync(new(site.Rollup, ByName.Rollup(function)), block)
             is CallOutcome.Returned returned
             ? returned.Data
             : throw new InvalidOperationException($"{function}() reverts.");

@@ -1,5 +1,6 @@
 using Cloud.Deployment.Genesis;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.L1.Transactions;
 using Cloud.Protocol.Crypto;
@@ -23,24 +24,24 @@ internal static class Forgeries
     internal static (PendingCall Ahead, PendingCall Posting) Split(PendingCall posting)
     {
         BlobSidecar ahead = posting.Slice(1..);
-        AbiTuple parts = new AbiTuple().AddBytes([.. ahead.VersionedHashes.SelectMany(static hash => hash.ToArray())]);
+        Bytes part = RollupCalls.Packed(ahead.VersionedHashes);
         byte[] data;
         if (posting.Calls("propose"))
         {
             AbiReader old = new(posting.Data.Span[SelectorLength..]);
-            data = new AbiTuple().Add(old.Hash()).Add(old.Hash()).Add(old.Hash()).AddBytes(old.Bytes().Span)
-                .AddArray(parts).Add(CheckpointLock.None)
-                .EncodeCall(ContractArtifact.Rollup.Selector("proposeWith").Span).ToArray();
+            data = RollupAbi.ProposeWith(old.Hash(), old.Hash(), old.Hash(), old.Bytes(), [part], CheckpointLock.None)
+                .ToArray();
         }
         else
         {
             // The lock stays where it is. The new parts go behind it, and their argument points there.
+            AbiTuple parts = new AbiTuple().AddBytes(part.Span);
             data = [.. posting.Data.Span, .. new AbiTuple().AddArray(parts).Encode()[Hash256.Length..]];
             UInt256 end = (ulong)(posting.Data.Length - SelectorLength);
             end.WriteBigEndian(data.AsSpan(PartsOffset, Hash256.Length));
         }
 
-        return (new(posting.To, RollupCalls.PostBlobs(), ahead), new(posting.To, data, posting.Slice(..1)));
+        return (new(posting.To, RollupAbi.PostBlobs, ahead), new(posting.To, data, posting.Slice(..1)));
     }
 
     /// <summary>A <c>propose</c> whose proposer has signed good attestations with a wrong body.</summary>

@@ -1,3 +1,4 @@
+using Cloud.Harness;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Proving;
@@ -100,7 +101,7 @@ internal sealed class L1Faults(Run run, PublicL1 l1, Site site, Mishaps mishaps)
 
             next = proof.To + 1;
             return proof.From > kept && await new L1Account(l1, Site.IdleProver)
-                .TransactAsync(run, rollup, ProofCalls.Veto(proof.From)) is { Succeeded: true };
+                .TransactAsync(run, rollup, ByName.Rollup("veto", proof.From)) is { Succeeded: true };
         });
         await run.RequireAsync(
             Check.Liveness, 2 * Site.CloseSlots, "a keeper has revoked the vetoed proofs",

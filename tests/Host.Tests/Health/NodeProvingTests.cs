@@ -3,7 +3,6 @@ using Cloud.Deployment.Folders;
 using Cloud.Deployment.Plans;
 using Cloud.Harness;
 using Cloud.L1.Abi;
-using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -183,7 +182,7 @@ public sealed class NodeProvingTests : IDisposable
             new AbiTuple().AddArray(new AbiTuple().Add(first).Add(second)).Add(1UL).Add(0UL).Add(0UL).Encode();
         SenderOutcome.Mined created =
             await SendAsync(null, (byte[])[.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. provers]);
-        Bytes change = RollupCalls.Query("setVerifier", created.Receipt.ContractAddress!.Value);
+        Bytes change = ByName.Rollup("setVerifier", created.Receipt.ContractAddress!.Value);
         await GovernAsync("schedule", Operation().Add((ulong)delay.TotalSeconds));
         await host.Replica.SettleAsync(Cancel);
         await _l1.AdvanceAsync(delay + TimeSpan.FromMinutes(1), Cancel);

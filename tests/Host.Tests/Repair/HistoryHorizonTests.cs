@@ -1,5 +1,4 @@
 using Cloud.Harness;
-using Cloud.L1.Contracts;
 using Cloud.Silo.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -12,7 +11,7 @@ namespace Cloud.Host.Tests.Repair;
 [Collection(nameof(StoppedChain))]
 public sealed class HistoryHorizonTests(StoppedChain chain)
 {
-    private static readonly string ProofOf = Convert.ToHexStringLower(RollupCalls.Query("proofOf", 0).Span[..4]);
+    private static readonly string ProofOf = Convert.ToHexStringLower(ByName.Rollup("proofOf", 0).Span[..4]);
 
     private volatile bool _showsProofs = true;
 

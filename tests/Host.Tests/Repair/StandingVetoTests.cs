@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cloud.Deployment.Folders;
+using Cloud.Harness;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
@@ -131,7 +132,7 @@ public sealed class StandingVetoTests : IDisposable
         RollupL1 l1 = host.Services.GetRequiredService<RollupL1>();
         ulong good = l1.View!.State.Proven.Number;
         await StoppedChain.UntilAsync(() => l1.View.State.Proven.Number > good, host);
-        L1Request veto = new(host.Deployment.Genesis.Rollup, ProofCalls.Veto(good + 1));
+        L1Request veto = new(host.Deployment.Genesis.Rollup, ByName.Rollup("veto", good + 1));
         Assert.IsType<SenderOutcome.Mined>(await sender.SendAsync(veto, Cancel));
     }
 }

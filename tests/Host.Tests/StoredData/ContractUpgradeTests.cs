@@ -77,7 +77,7 @@ public sealed partial class ContractUpgradeTests : IDisposable
 
         async Task<ulong> ProvenAsync()
         {
-            L1Call tips = new(upgraded.Genesis.Rollup, RollupCalls.Query("tips"));
+            L1Call tips = new(upgraded.Genesis.Rollup, ByName.Rollup("tips"));
             CallOutcome answer = await new L1Client(rpc).CallAsync(tips, BlockTag.Latest, token);
             return RollupTips.Read(((CallOutcome.Returned)answer).Data)!.ProvenNumber;
         }

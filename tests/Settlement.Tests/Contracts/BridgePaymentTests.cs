@@ -2,7 +2,9 @@ using System.Collections.Immutable;
 using System.Text;
 using Cloud.Bridge.Tokens;
 using Cloud.Bridge.Withdrawals;
+using Cloud.Harness;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -72,16 +74,16 @@ public sealed class BridgePaymentTests : IAsyncDisposable
         Assert.False(starved.Succeeded);
         await _chains.PortalAsync(PortalCalls.Deliver(first));
         Assert.True((await _chains.PayAsync(left[1])).Succeeded);
-        Assert.Equal("TokenCallFailed", await ErrorAsync(OwedPayments.Collect(_token, Other)));
+        Assert.Equal("TokenCallFailed", await ErrorAsync(L1StandardBridgeAbi.Collect(_token, Other)));
 
         await SetCodeAsync(_token, code.ToString());
-        await _chains.Rollup.SendAsync(RollupCalls.Query("pause"));
-        Assert.Equal("PayoutsPaused", await ErrorAsync(OwedPayments.Collect(_token, Other)));
-        await _chains.Rollup.SendAsync(RollupCalls.Query("unpause"));
-        await OnL1Async(OwedPayments.Collect(_token, Other));
-        await OnL1Async(OwedPayments.Retry(_token, Receiver));
-        Assert.Equal("NothingOwed", await ErrorAsync(OwedPayments.Collect(_token, Other)));
-        Assert.Equal("NothingOwed", await ErrorAsync(OwedPayments.Retry(_token, Receiver)));
+        await _chains.Rollup.SendAsync(ByName.Rollup("pause"));
+        Assert.Equal("PayoutsPaused", await ErrorAsync(L1StandardBridgeAbi.Collect(_token, Other)));
+        await _chains.Rollup.SendAsync(ByName.Rollup("unpause"));
+        await OnL1Async(L1StandardBridgeAbi.Collect(_token, Other));
+        await OnL1Async(L1StandardBridgeAbi.CollectFor(_token, Receiver));
+        Assert.Equal("NothingOwed", await ErrorAsync(L1StandardBridgeAbi.Collect(_token, Other)));
+        Assert.Equal("NothingOwed", await ErrorAsync(L1StandardBridgeAbi.CollectFor(_token, Receiver)));
         Assert.Equal("OnlyItself", await ErrorAsync(Call("pay(address,address,uint256)", _token, User, 1UL)));
         Assert.Equal(
             (100UL, 7UL, 193UL),
@@ -109,7 +111,7 @@ public sealed class BridgePaymentTests : IAsyncDisposable
         await _chains.L1.AskAsync("anvil_mine", "0x80");
         Assert.Equal([1], await KeptAsync());
 
-        await OnL1Async(OwedPayments.Retry(_token, Receiver));
+        await OnL1Async(L1StandardBridgeAbi.CollectFor(_token, Receiver));
         Assert.Empty(await KeptAsync());
         await PayAsync(left[3], Refusing);
         Assert.Equal([3], await KeptAsync());
@@ -187,9 +189,9 @@ public sealed class BridgePaymentTests : IAsyncDisposable
             _bridge.PaymentOf(returned.Logs.Select(Withdrawal.Read).OfType<Withdrawal>().Single()));
         Assert.True((await _chains.PayAsync(returned)).Succeeded);
         AssertEmits(await _chains.PayAsync(left), "PaymentDeferred(address,address,uint256)");
-        Assert.Equal("EtherRefused", await ErrorAsync(OwedPayments.Retry(default, Receiver)));
+        Assert.Equal("EtherRefused", await ErrorAsync(L1StandardBridgeAbi.CollectFor(default, Receiver)));
         await SetCodeAsync(Receiver, "0x");
-        await OnL1Async(OwedPayments.Retry(default, Receiver));
+        await OnL1Async(L1StandardBridgeAbi.CollectFor(default, Receiver));
         Assert.Equal(
             (8UL, 0UL, 0UL),
             (await EtherAsync(Receiver), await EtherAsync(_bridge.OnL1), await EtherAsync(_chains.Portal)));
@@ -217,13 +219,13 @@ public sealed class BridgePaymentTests : IAsyncDisposable
                 .Add(9UL).AddBytes([]).EncodeCall(ContractArtifact.L1StandardBridge.Selector("refundETHTo").Span),
         ];
 
-        await _chains.Rollup.SendAsync(RollupCalls.Query("pause"));
+        await _chains.Rollup.SendAsync(ByName.Rollup("pause"));
         foreach (Bytes payment in payments)
         {
             Assert.Equal("PayoutsPaused", await ErrorAsync(payment));
         }
 
-        await _chains.Rollup.SendAsync(RollupCalls.Query("unpause"));
+        await _chains.Rollup.SendAsync(ByName.Rollup("unpause"));
         foreach (Bytes payment in payments)
         {
             await OnL1Async(payment);

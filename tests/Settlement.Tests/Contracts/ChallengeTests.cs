@@ -1,4 +1,6 @@
+using Cloud.Harness;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -30,9 +32,10 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
         ulong end = (await anvil.HeadAsync()).Timestamp + Period;
         await anvil.GoToAsync(end - 1);
         Assert.Equal($"InChallengePeriod(number: 1, payableAt: {end})", await ErrorAsync(Release(1)));
-        await anvil.CallAsync(new L1Call(_rollup.Address, ProofCalls.Veto(1), Anvil.AddressOf(_rollup.ProverKeys[2])));
+        await anvil.CallAsync(
+            new L1Call(_rollup.Address, ByName.Rollup("veto", 1), Anvil.AddressOf(_rollup.ProverKeys[2])));
         await anvil.GoToAsync(end);
-        Assert.Equal("ChallengePeriodOver(number: 1)", await ErrorAsync(ProofCalls.Veto(1), prover: 2));
+        Assert.Equal("ChallengePeriodOver(number: 1)", await ErrorAsync(ByName.Rollup("veto", 1), prover: 2));
         await _rollup.SendAsync(Release(1));
     }
 
@@ -42,9 +45,9 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
         await StartAsync(proofs: 1);
         await _rollup.ProposeInAsync(1);
         Assert.Equal("NotProven(number: 2)", await ErrorAsync(Release(2)));
-        Assert.Equal("NotProven(number: 2)", await ErrorAsync(ProofCalls.Veto(2), prover: 0));
-        Assert.Equal("NotProven(number: 0)", await ErrorAsync(ProofCalls.Veto(0), prover: 0));
-        Assert.Equal("NotProven(number: 2)", await ErrorAsync(ProofCalls.Confirm(2, [])));
+        Assert.Equal("NotProven(number: 2)", await ErrorAsync(ByName.Rollup("veto", 2), prover: 0));
+        Assert.Equal("NotProven(number: 0)", await ErrorAsync(ByName.Rollup("veto", 0), prover: 0));
+        Assert.Equal("NotProven(number: 2)", await ErrorAsync(RollupAbi.ConfirmProof(2, default)));
         Assert.Null(await Reader.FindProofAsync(2, Cancel));
     }
 
@@ -53,7 +56,7 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
     {
         await StartAsync(proofs: 0);
         await _rollup.ProposeInAsync(0);
-        Bytes approval = ProofCalls.Approve(new Hash256((await _rollup.QueryAsync("proofStatement", 1)).Span));
+        Bytes approval = AttestedVerifierAbi.Approve(new Hash256((await _rollup.QueryAsync("proofStatement", 1)).Span));
         CallOutcome stranger = await anvil.Client.CallAsync(
             new L1Call(_rollup.Parameters.Verifier, approval, Anvil.Rich), BlockTag.Latest, Cancel);
         Bytes reason = Assert.IsType<CallOutcome.Reverted>(stranger).Data;
@@ -90,14 +93,15 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
         await StartAsync(proofs: 0);
         byte[] first = await ProveAsync(0);
         byte[] second = await ProveAsync(1);
-        Assert.StartsWith("ProofRefused", await ErrorAsync(ProofCalls.Confirm(1, second)), StringComparison.Ordinal);
-        await _rollup.SendAsync(ProofCalls.Confirm(1, first));
+        Assert.StartsWith(
+            "ProofRefused", await ErrorAsync(RollupAbi.ConfirmProof(1, second)), StringComparison.Ordinal);
+        await _rollup.SendAsync(RollupAbi.ConfirmProof(1, first));
         Assert.Equal((await anvil.HeadAsync()).Timestamp + Short, (await ProofOfAsync(1)).PayableAt);
-        Assert.Equal("AlreadyConfirmed(number: 1)", await ErrorAsync(ProofCalls.Confirm(1, first)));
+        Assert.Equal("AlreadyConfirmed(number: 1)", await ErrorAsync(RollupAbi.ConfirmProof(1, first)));
 
         ulong end = (await ProofOfAsync(2)).PayableAt;
         await anvil.GoToAsync(end - 100);
-        await _rollup.SendAsync(ProofCalls.Confirm(2, second));
+        await _rollup.SendAsync(RollupAbi.ConfirmProof(2, second));
         Assert.Equal(end, (await ProofOfAsync(2)).PayableAt);
     }
 
@@ -108,30 +112,30 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
         await ProveAsync(1, signers: 3);
         await WaitAsync(Short);
         await _rollup.SendAsync(Release(2));
-        Assert.Equal("ChallengePeriodOver(number: 1)", await ErrorAsync(ProofCalls.Veto(1), prover: 2));
+        Assert.Equal("ChallengePeriodOver(number: 1)", await ErrorAsync(ByName.Rollup("veto", 1), prover: 2));
     }
 
     [Fact]
     public async Task A_veto_stops_its_proof_and_all_later_ones_until_each_prover_has_lifted_its_own()
     {
         await StartAsync(proofs: 3);
-        Assert.Equal("NotAVerifier", (await _rollup.RevertAsync(ProofCalls.Veto(2))).Name);
-        await SendAsync(ProofCalls.Veto(3), prover: 2);
-        Assert.Equal("AlreadyVetoed(number: 3)", await ErrorAsync(ProofCalls.Veto(3), prover: 2));
-        await SendAsync(ProofCalls.Veto(2), prover: 2);
-        Assert.Equal("AlreadyVetoed(number: 3)", await ErrorAsync(ProofCalls.Veto(3), prover: 2));
-        await SendAsync(ProofCalls.Veto(3), prover: 1);
+        Assert.Equal("NotAVerifier", (await _rollup.RevertAsync(ByName.Rollup("veto", 2))).Name);
+        await SendAsync(ByName.Rollup("veto", 3), prover: 2);
+        Assert.Equal("AlreadyVetoed(number: 3)", await ErrorAsync(ByName.Rollup("veto", 3), prover: 2));
+        await SendAsync(ByName.Rollup("veto", 2), prover: 2);
+        Assert.Equal("AlreadyVetoed(number: 3)", await ErrorAsync(ByName.Rollup("veto", 3), prover: 2));
+        await SendAsync(ByName.Rollup("veto", 3), prover: 1);
         Assert.Equal([2UL, 3UL], (await Reader.ReadVetoesAsync(Cancel)).Select(veto => veto.From));
         Assert.Equal(3UL, (await _rollup.TipsAsync()).ProvenNumber);
 
         await WaitAsync(Period);
         await _rollup.SendAsync(Release(1));
         Assert.Equal("RootVetoed(number: 2)", await ErrorAsync(Release(2)));
-        Assert.StartsWith("NoVeto", await ErrorAsync(ProofCalls.LiftVeto(), prover: 0), StringComparison.Ordinal);
-        await SendAsync(ProofCalls.LiftVeto(), prover: 2);
+        Assert.StartsWith("NoVeto", await ErrorAsync(RollupAbi.LiftVeto, prover: 0), StringComparison.Ordinal);
+        await SendAsync(RollupAbi.LiftVeto, prover: 2);
         await _rollup.SendAsync(Release(2));
         Assert.Equal("RootVetoed(number: 3)", await ErrorAsync(Release(3)));
-        await SendAsync(ProofCalls.LiftVeto(), prover: 1);
+        await SendAsync(RollupAbi.LiftVeto, prover: 1);
         await _rollup.SendAsync(Release(3));
     }
 
@@ -139,14 +143,14 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
     public async Task A_veto_whose_proof_nobody_revokes_ends_the_chain_at_the_proof_before_it()
     {
         await StartAsync(proofs: 2);
-        await SendAsync(ProofCalls.Veto(2), prover: 2);
+        await SendAsync(ByName.Rollup("veto", 2), prover: 2);
         ulong castAt = (await anvil.HeadAsync()).Timestamp;
 
         // Further proofs do not put the end off.
         await ProveAsync(3);
         ulong closable = castAt + (2 * CloseDelay);
         await anvil.GoToAsync(closable - 1);
-        Assert.Equal($"ChainAlive(provenAt: {castAt}, closable: {closable})", await ErrorAsync(RollupCalls.Close()));
+        Assert.Equal($"ChainAlive(provenAt: {castAt}, closable: {closable})", await ErrorAsync(RollupAbi.Close));
         Assert.Null(await Reader.FindEndAsync(Cancel));
         await anvil.GoToAsync(closable);
         await _rollup.CloseAsync();
@@ -155,7 +159,7 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
         Assert.Equal(_rollup.Records[1].Hash(), new Hash256((await _rollup.QueryAsync("provenHash", 1)).Span));
         Assert.Equal(UInt256.Zero, await _rollup.NumberAsync("provenHash", 2));
         Assert.Equal("RootVetoed(number: 2)", await ErrorAsync(Release(2)));
-        foreach (Bytes call in (Bytes[])[ProofCalls.LiftVeto(), ProofCalls.Veto(1), RollupCalls.Close()])
+        foreach (Bytes call in (Bytes[])[RollupAbi.LiftVeto, ByName.Rollup("veto", 1), RollupAbi.Close])
         {
             Assert.StartsWith("ChainClosed", await ErrorAsync(call, prover: 2), StringComparison.Ordinal);
         }
@@ -165,7 +169,7 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
     public async Task A_veto_of_the_first_proof_ends_the_chain_at_genesis()
     {
         await StartAsync(proofs: 1);
-        await SendAsync(ProofCalls.Veto(1), prover: 0);
+        await SendAsync(ByName.Rollup("veto", 1), prover: 0);
         await WaitAsync(2 * CloseDelay);
         await _rollup.CloseAsync();
         Assert.Equal(0UL, await Reader.FindEndAsync(Cancel));
@@ -177,7 +181,7 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
     {
         await StartAsync(proofs: 1);
         await WaitAsync(Period);
-        await _rollup.SendAsync(RollupCalls.Query("pause"));
+        await _rollup.SendAsync(ByName.Rollup("pause"));
         Assert.Equal("PayoutsPaused", (await _rollup.RevertAsync(Release(1))).Name);
         await WaitAsync(_rollup.Parameters.MaxPause);
         await _rollup.SendAsync(Release(1));
@@ -195,7 +199,7 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
         Assert.Equal("MessageOverdue(index: 1)", await ErrorAsync(call));
     }
 
-    private static Bytes Release(ulong number) => RollupCalls.Query("releasePayouts", number);
+    private static Bytes Release(ulong number) => ByName.Rollup("releasePayouts", number);
 
     private async Task StartAsync(ulong proofs)
     {

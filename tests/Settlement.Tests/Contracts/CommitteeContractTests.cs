@@ -1,3 +1,4 @@
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Committees;
@@ -47,9 +48,9 @@ public sealed class CommitteeContractTests(Anvil anvil)
     public async Task An_epoch_is_set_up_once_and_two_epochs_ahead()
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil);
-        Assert.Equal("EpochAlreadySetUp(epoch: 0)", (await rollup.RevertAsync(RollupCalls.SetUpEpoch())).ToString());
+        Assert.Equal("EpochAlreadySetUp(epoch: 0)", (await rollup.RevertAsync(RollupAbi.SetUpEpoch)).ToString());
         await rollup.GoToSlotAsync(3);
-        Assert.Equal("EpochAlreadySetUp(epoch: 0)", (await rollup.RevertAsync(RollupCalls.SetUpEpoch())).ToString());
+        Assert.Equal("EpochAlreadySetUp(epoch: 0)", (await rollup.RevertAsync(RollupAbi.SetUpEpoch)).ToString());
         L1Receipt receipt = await rollup.SetUpAtAsync(4);
         Assert.Equal([3UL], receipt.Logs.Select(RollupEvent.Read).OfType<RollupEvent.CommitteeDrawn>().Select(drawn => drawn.Epoch));
     }
@@ -70,7 +71,7 @@ public sealed class CommitteeContractTests(Anvil anvil)
         TestRollup rollup = await TestRollup.StartAsync(anvil);
         foreach (byte[] key in rollup.ValidatorKeys)
         {
-            await rollup.SendAsync(RollupCalls.RequestExit(Anvil.AddressOf(key)));
+            await rollup.SendAsync(RollupAbi.RequestExit(Anvil.AddressOf(key)));
         }
 
         L1Receipt receipt = await rollup.SetUpAtAsync(4);
@@ -88,7 +89,7 @@ public sealed class CommitteeContractTests(Anvil anvil)
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, version: version);
         Address leaver = Anvil.AddressOf(rollup.ValidatorKeys[1]);
-        await rollup.SendAsync(RollupCalls.RequestExit(leaver));
+        await rollup.SendAsync(RollupAbi.RequestExit(leaver));
         Address[] drawn = [.. Drawn(await rollup.SetUpAtAsync(4)).SelectMany(committee => committee.Members)];
         Assert.Equal(members, drawn.Length);
         Assert.DoesNotContain(leaver, drawn);
@@ -105,7 +106,7 @@ public sealed class CommitteeContractTests(Anvil anvil)
         List<int> sizes = [];
         for (ulong epoch = 1; epoch <= 3; epoch++)
         {
-            await rollup.SendAsync(RollupCalls.RequestExit(Anvil.AddressOf(rollup.ValidatorKeys[(int)epoch])));
+            await rollup.SendAsync(RollupAbi.RequestExit(Anvil.AddressOf(rollup.ValidatorKeys[(int)epoch])));
             sizes.Add(Drawn(await rollup.SetUpAtAsync(epoch * 4)).Sum(committee => committee.Members.Length));
         }
 
@@ -130,7 +131,7 @@ public sealed class CommitteeContractTests(Anvil anvil)
         List<int> sizes = [];
         for (ulong epoch = 1; epoch <= 4; epoch++)
         {
-            await rollup.SendAsync(RollupCalls.RequestExit(Anvil.AddressOf(rollup.ValidatorKeys[(int)epoch - 1])));
+            await rollup.SendAsync(RollupAbi.RequestExit(Anvil.AddressOf(rollup.ValidatorKeys[(int)epoch - 1])));
             sizes.Add(Drawn(await rollup.SetUpAtAsync(epoch * 4)).Sum(committee => committee.Members.Length));
         }
 
@@ -142,9 +143,9 @@ public sealed class CommitteeContractTests(Anvil anvil)
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, change: p => p with { MinCommittee = 4 });
         await rollup.ProposeInAsync(1);
-        await rollup.SendAsync(RollupCalls.RequestExit(Anvil.AddressOf(rollup.ValidatorKeys[0])));
+        await rollup.SendAsync(RollupAbi.RequestExit(Anvil.AddressOf(rollup.ValidatorKeys[0])));
         await rollup.GoToSlotAsync(8);
-        await rollup.SendAsync(RollupCalls.Prune());
+        await rollup.SendAsync(RollupAbi.Prune);
         Assert.Equal([3, 3], Drawn(await rollup.SetUpAsync()).Select(committee => committee.Members.Length));
     }
 

@@ -1,4 +1,5 @@
 using Cloud.Deployment.Governance;
+using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -17,8 +18,8 @@ public sealed class CouncilContractTests(Anvil anvil)
 
     private static readonly byte[] CouncilKey = TestRollup.Key("council");
     private static readonly Address Council = Anvil.AddressOf(CouncilKey);
-    private static readonly Bytes Hold = RollupCalls.Query("pause");
-    private static readonly Bytes Release = RollupCalls.Query("unpause");
+    private static readonly Bytes Hold = ByName.Rollup("pause");
+    private static readonly Bytes Release = ByName.Rollup("unpause");
 
     private TestRollup _rollup = null!;
 
@@ -34,7 +35,7 @@ public sealed class CouncilContractTests(Anvil anvil)
         Assert.Equal("UsersCannotLeave", await _rollup.GovernorErrorAsync(upgrade));
         await _rollup.GovernAsync(Overrule(0));
         Assert.Equal("AlreadyOverruled", await _rollup.GovernorErrorAsync(Overrule(1)));
-        Bytes payout = RollupCalls.Query("releasePayouts", 1);
+        Bytes payout = ByName.Rollup("releasePayouts", 1);
         if (version == 3)
         {
             Assert.Equal("OnlyGovernor", await _rollup.ErrorOfAsync(upgrade, Council));
@@ -60,13 +61,13 @@ public sealed class CouncilContractTests(Anvil anvil)
         Bytes[] mends =
         [
             Upgrade("upgradeCore", RollupPart.Core), Upgrade("upgradePortal", RollupPart.PortalCode), Overrule(0),
-            RollupCalls.Query("setVerifier", _rollup.Parameters.Verifier), RollupCalls.Query("eject", Anvil.Rich),
-            RollupCalls.Query("growRing", _rollup.Parameters.RingSize), WithOne("setAdmitted"), WithOne("setSeats"),
+            ByName.Rollup("setVerifier", _rollup.Parameters.Verifier), ByName.Rollup("eject", Anvil.Rich),
+            ByName.Rollup("growRing", _rollup.Parameters.RingSize), WithOne("setAdmitted"), WithOne("setSeats"),
         ];
         Bytes[] others =
         [
-            RollupCalls.Query("setGuardian", Council), RollupCalls.Query("setCouncil", Council),
-            RollupCalls.Query("setStandby", default(Address)), WithOne("setFork"),
+            ByName.Rollup("setGuardian", Council), ByName.Rollup("setCouncil", Council),
+            ByName.Rollup("setStandby", default(Address)), WithOne("setFork"),
             RollupSteps.Call("setTerm", new AbiTuple().Add(0UL).Add(1UL)),
         ];
         await ExpectAsync(mayAct: false);
@@ -108,7 +109,7 @@ public sealed class CouncilContractTests(Anvil anvil)
         await _rollup.SendAsync(Hold);
         Assert.Equal("OnlyGuardian", await _rollup.ErrorOfAsync(Release, Council));
 
-        Bytes payout = RollupCalls.Query("releasePayouts", 0);
+        Bytes payout = ByName.Rollup("releasePayouts", 0);
         for (int i = 0; i < 2; i++)
         {
             await _rollup.SendAsync(Hold, key: CouncilKey);
@@ -117,7 +118,7 @@ public sealed class CouncilContractTests(Anvil anvil)
         }
 
         Assert.Equal("OnlyGuardian", await _rollup.ErrorOfAsync(Release));
-        await _rollup.SendAsync(RollupCalls.Query("liftVeto"), key: _rollup.ProverKeys[0]);
+        await _rollup.SendAsync(ByName.Rollup("liftVeto"), key: _rollup.ProverKeys[0]);
         Assert.Equal("OnlyGuardian", await _rollup.ErrorOfAsync(Hold, Council));
         await _rollup.SendAsync(Release, key: CouncilKey);
         Assert.Null(await _rollup.ErrorOfAsync(payout));
@@ -151,7 +152,7 @@ public sealed class CouncilContractTests(Anvil anvil)
         Assert.False(await _rollup.IsAsync("council", word: 1));
 
         async Task SetVerifierAsync(string name) => await _rollup.SendAsync(
-            RollupCalls.Query("setVerifier", (await TestProvers.DeployAsync(anvil, name)).Verifier), key: CouncilKey);
+            ByName.Rollup("setVerifier", (await TestProvers.DeployAsync(anvil, name)).Verifier), key: CouncilKey);
     }
 
     [Fact]
@@ -164,7 +165,7 @@ public sealed class CouncilContractTests(Anvil anvil)
         ScheduledChange standby = await owner.ScheduleAsync(new GovernedChange.SetStandby(_rollup.Parameters.Verifier));
         await _rollup.VetoAsync(0, 1);
         Address mended = (await TestProvers.DeployAsync(anvil, "other prover")).Verifier;
-        await _rollup.SendAsync(RollupCalls.Query("setVerifier", mended), key: CouncilKey);
+        await _rollup.SendAsync(ByName.Rollup("setVerifier", mended), key: CouncilKey);
         await _rollup.SendAsync(Overrule(0), key: CouncilKey);
         await anvil.WaitAsync(1);
         L1Call again = await owner.PrepareAsync(back);
@@ -182,8 +183,8 @@ public sealed class CouncilContractTests(Anvil anvil)
     {
         await StartAsync();
         Address governor = _rollup.Contracts.Addresses[RollupPart.Governor];
-        Assert.Equal("BadParameter", await _rollup.GovernorErrorAsync(RollupCalls.Query("setCouncil", governor)));
-        L1Receipt receipt = await _rollup.GovernAsync(RollupCalls.Query("setCouncil", Anvil.Rich));
+        Assert.Equal("BadParameter", await _rollup.GovernorErrorAsync(ByName.Rollup("setCouncil", governor)));
+        L1Receipt receipt = await _rollup.GovernAsync(ByName.Rollup("setCouncil", Anvil.Rich));
         Assert.Equal(Anvil.Rich.AsTopic(), receipt.LogOf("CouncilChanged").Topics[1]);
 
         await _rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []));
@@ -192,7 +193,7 @@ public sealed class CouncilContractTests(Anvil anvil)
         Assert.Null(await _rollup.ErrorOfAsync(Overrule(0)));
     }
 
-    private Bytes Overrule(int prover) => RollupCalls.Query("overrule", Anvil.AddressOf(_rollup.ProverKeys[prover]));
+    private Bytes Overrule(int prover) => ByName.Rollup("overrule", Anvil.AddressOf(_rollup.ProverKeys[prover]));
 
     private Bytes Upgrade(string function, RollupPart code) =>
         RollupSteps.Call(function, new AbiTuple().Add(_rollup.Contracts.Addresses[code]).AddBytes([]));

@@ -1,4 +1,5 @@
 using Cloud.Bridge.Withdrawals;
+using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
@@ -99,7 +100,7 @@ public sealed class DailyShareTests(Anvil anvil)
     private async Task FundAsync(int version)
     {
         _portal = await TestPortal.StartAsync(anvil, version);
-        await _portal.SendAsync(PortalCalls.Query("donateETH"), 10_000 * Finney);
+        await _portal.SendAsync(ByName.Portal("donateETH"), 10_000 * Finney);
     }
 
     /// <summary>Proves withdrawals of so many thousandths of an ETH, and lets the short period pass.</summary>

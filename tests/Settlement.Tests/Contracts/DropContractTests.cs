@@ -1,4 +1,5 @@
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Messages;
@@ -58,8 +59,7 @@ public sealed class DropContractTests(Anvil anvil)
         Assert.Equal("TooFewVotes", await ErrorAsync(rollup.Lock(rival, votes: 2)));
         Assert.Equal("SlotNotOpen", await ErrorAsync(rollup.Lock(RivalOf(rollup, 2, 4))));
         Assert.Equal("CheckpointMismatch", await rollup.ErrorOfAsync(Drop(rollup, 2, rollup.Lock(rival), entry: 1)));
-        Bytes withoutRecords = RollupSteps.Call(
-            "drop", new AbiTuple().Add(2UL).Add(Hash256.Zero).AddBytes([]).Add(CheckpointLock.None).AddBytes([]));
+        Bytes withoutRecords = RollupAbi.Drop(2UL, Hash256.Zero, default, CheckpointLock.None, default);
         Assert.Equal("NotGivenUp", await rollup.ErrorOfAsync(withoutRecords));
 
         Assert.Null(await ErrorAsync(rollup.Lock(RivalOf(rollup, 2, 1))));

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -44,7 +45,7 @@ public sealed class EpochProofTests(Anvil anvil)
         Assert.Equal("NotPending(number: 0, provenNumber: 0, pendingNumber: 2)", (await ErrorAsync(rollup, 0, proof)).ToString());
         await rollup.SendAsync(rollup.SubmitProof(1, rollup.Records[1], rollup.Records[2], proof));
         Assert.Equal("NotPending(number: 1, provenNumber: 1, pendingNumber: 2)", (await ErrorAsync(rollup, 1, proof)).ToString());
-        Assert.Equal("NotPending", (await rollup.RevertAsync(RollupCalls.Query("proofStatement", 3))).Name);
+        Assert.Equal("NotPending", (await rollup.RevertAsync(ByName.Rollup("proofStatement", 3))).Name);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Cloud.Bridge.Withdrawals;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -142,7 +143,7 @@ public sealed class EvidenceTests(Anvil anvil)
         TestRollup rollup = await TestRollup.StartAsync(anvil, validators: 6, change: p => p with { EquivocationPenalty = 6000, ReporterReward = 0 });
         byte[] key = rollup.ValidatorKeys[5];
         Address validator = Anvil.AddressOf(key);
-        await rollup.SendAsync(RollupCalls.RequestExit(validator));
+        await rollup.SendAsync(RollupAbi.RequestExit(validator));
         List<UInt256> lost = [];
         for (ulong slot = 0; slot < 3; slot++)
         {
@@ -155,7 +156,7 @@ public sealed class EvidenceTests(Anvil anvil)
         await rollup.SetUpAtAsync(4);
         ulong free = (await anvil.HeadAsync()).Timestamp + rollup.Parameters.ExitDelay;
         await anvil.GoToAsync(free);
-        await rollup.SendAsync(RollupCalls.WithdrawStake(validator));
+        await rollup.SendAsync(RollupAbi.WithdrawStake(validator));
         Assert.Equal("UnknownValidator", (await rollup.RevertAsync(Evidence(rollup, key, Duty.CheckpointProposal(9)))).Name);
     }
 

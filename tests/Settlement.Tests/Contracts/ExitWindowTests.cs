@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Cloud.Bridge.Withdrawals;
 using Cloud.Deployment.Governance;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -90,7 +91,7 @@ public sealed class ExitWindowTests
         GovernedChange[] both =
             [new GovernedChange.UpgradeCore(core, default), new GovernedChange.UpgradePortal(portal, default)];
         ScheduledChange upgrade = await owner.ScheduleAsync(
-            new L1Call(rollup.Address, RollupCalls.Multicall([.. both.Select(one => owner.Calls.Encode(one).Data)])));
+            new L1Call(rollup.Address, RollupAbi.Multicall([.. both.Select(one => owner.Calls.Encode(one).Data)])));
         Assert.Equal(both, upgrade.Changes);
         await chains.L1.GoToAsync(upgrade.ReadyAt);
         await owner.SendAsync(owner.Execution(upgrade));

@@ -1,6 +1,6 @@
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
@@ -85,7 +85,7 @@ public sealed class FuzzTests(Anvil anvil)
         Dictionary<string, int> errors = [];
         await MustRevertAsync(rollup, [], errors, value: 1UL);
         await MustRevertAsync(rollup, [1, 2, 3, 4], errors);
-        await MustRevertAsync(rollup, RollupCalls.Prune().ToArray(), errors, value: 1UL);
+        await MustRevertAsync(rollup, RollupAbi.Prune.ToArray(), errors, value: 1UL);
     }
 
     private static byte[] Mutate(Random random, byte[] good, int keep)

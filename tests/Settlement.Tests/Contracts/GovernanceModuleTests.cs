@@ -1,4 +1,5 @@
 using Cloud.Deployment.Governance;
+using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -99,7 +100,7 @@ public sealed class GovernanceModuleTests(Anvil anvil)
         await StartAsync();
         await _owner.FundAsync(GuardianKey);
         (L1Call pause, L1Call unpause) = (_owner.Calls.Pause(), _owner.Calls.Unpause());
-        L1Call payout = new(_rollup.Address, RollupCalls.Query("releasePayouts", 0));
+        L1Call payout = new(_rollup.Address, ByName.Rollup("releasePayouts", 0));
         Assert.Equal("OnlyGuardian", await _owner.ErrorAsync(pause));
         Assert.Equal("NotPaused", await _owner.ErrorAsync(unpause, Guardian));
 
@@ -131,7 +132,7 @@ public sealed class GovernanceModuleTests(Anvil anvil)
         byte[][] provers = _rollup.ProverKeys[..2];
         foreach (byte[] prover in provers)
         {
-            await _rollup.SendAsync(RollupCalls.Query("veto", 1), key: await _owner.FundAsync(prover));
+            await _rollup.SendAsync(ByName.Rollup("veto", 1), key: await _owner.FundAsync(prover));
         }
 
         ScheduledChange overrule = await _owner.ScheduleAsync(new GovernedChange.Overrule(Anvil.AddressOf(provers[0])));
@@ -145,7 +146,7 @@ public sealed class GovernanceModuleTests(Anvil anvil)
         GovernedChange second = new GovernedChange.Overrule(Anvil.AddressOf(provers[1]));
         Assert.Equal("AlreadyOverruled", await _owner.ErrorAsync(second));
         Assert.Equal("UsersCannotLeave", await _owner.ErrorAsync(new GovernedChange.SetVerifier(vetoed.Verifier)));
-        await _rollup.SendAsync(RollupCalls.Query("liftVeto"), key: provers[1]);
+        await _rollup.SendAsync(ByName.Rollup("liftVeto"), key: provers[1]);
         Assert.Empty((await DetailsAsync()).Vetoes);
         GovernanceState state = await _owner.StateAsync();
         await anvil.GoToAsync(state.Time + state.ExitTime + Pause - 100);

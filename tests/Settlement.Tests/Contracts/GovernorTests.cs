@@ -73,7 +73,8 @@ public sealed class GovernorTests(Anvil anvil)
         ];
         foreach ((string function, AbiTuple arguments) in hidden)
         {
-            Assert.Equal("OnlyPlainChanges", await owner.ErrorAsync(owner.Calls.ToGovernor(function, arguments)));
+            Bytes data = arguments.EncodeCall(ContractArtifact.Governor.Selector(function).Span);
+            Assert.Equal("OnlyPlainChanges", await owner.ErrorAsync(new L1Call(owner.Calls.Governor, data)));
         }
 
         L1Call tooLong = call with { Data = new byte[4097] };

@@ -1,4 +1,5 @@
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -114,7 +115,7 @@ public sealed class InvalidateTests(Anvil anvil)
         await rollup.GoToSlotAsync(2);
         CheckpointHeader good = rollup.Header(2);
         BlobSidecar goodBlobs = Sidecars.With(rollup.Attest(good));
-        L1Receipt receipt = await rollup.SendAsync(RollupCalls.Multicall([invalidate, rollup.ProposeData(good, goodBlobs)]), sidecar: goodBlobs);
+        L1Receipt receipt = await rollup.SendAsync(RollupAbi.Multicall([invalidate, rollup.ProposeData(good, goodBlobs)]), sidecar: goodBlobs);
         rollup.Remember(good, goodBlobs);
         Assert.Equal(
             [typeof(RollupEvent.CheckpointInvalidated), typeof(RollupEvent.CheckpointProposed)],

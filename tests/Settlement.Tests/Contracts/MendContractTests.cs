@@ -1,3 +1,4 @@
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.Transactions;
@@ -28,7 +29,7 @@ public sealed class MendContractTests(Anvil anvil)
         // The locked blobs cannot take the place of the wrong ones, and the proof window is still open.
         Assert.Equal("NotBetter", await rollup.ErrorOfAsync(Replace(2), sidecar: Sidecars.One));
         Assert.Equal("CheckpointMismatch", await rollup.ErrorOfAsync(Replace(1), sidecar: Sidecars.One));
-        Assert.Equal("NothingToPrune", await rollup.ErrorOfAsync(RollupCalls.Prune()));
+        Assert.Equal("NothingToPrune", await rollup.ErrorOfAsync(RollupAbi.Prune));
         Bytes mend = RepairCalls.Mend(1, []);
         if (version == 3)
         {
@@ -88,7 +89,7 @@ public sealed class MendContractTests(Anvil anvil)
         Assert.Equal("NoSuchCheckpoint", await ErrorAsync(RepairCalls.Mend(0, [])));
         Assert.Equal("NoSuchCheckpoint", await ErrorAsync(RepairCalls.Mend(2, [])));
         Assert.Equal("BlobsNotPosted", await ErrorAsync(RepairCalls.Mend(1, [Sidecars.One.VersionedHashes])));
-        Assert.Equal("OneMendOnly", await ErrorAsync(RollupCalls.Multicall([mend, mend])));
+        Assert.Equal("OneMendOnly", await ErrorAsync(RollupAbi.Multicall([mend, mend])));
         Assert.Equal("NoBlobs", await rollup.ErrorOfAsync(mend));
 
         await rollup.ProveTipAsync();
@@ -150,7 +151,7 @@ public sealed class MendContractTests(Anvil anvil)
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1, version: version);
         await rollup.GoToSlotAsync(1);
-        await rollup.SendAsync(RollupCalls.PostBlobs(), sidecar: Sidecars.Three);
+        await rollup.SendAsync(RollupAbi.PostBlobs, sidecar: Sidecars.Three);
         return rollup;
     }
 }

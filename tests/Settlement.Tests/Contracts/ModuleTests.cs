@@ -133,7 +133,7 @@ public sealed class ModuleTests(Anvil anvil)
         Assert.Equal("BadParameter(name: parameters)", await ErrorAsync(refused, RollupPart.Core));
         Assert.False((await anvil.SendAsync(refused.To, refused.Data)).Succeeded);
         Assert.True((await anvil.SendAsync(refused.To, ProxyOf(own, parameters).Data)).Succeeded);
-        Bytes parts = await anvil.CallAsync(new L1Call(own.Rollup, RollupCalls.Query("parts")));
+        Bytes parts = await anvil.CallAsync(new L1Call(own.Rollup, ByName.Rollup("parts")));
         Assert.Equal(
             [own.Rollup, .. listed.Select(part => own.Addresses[part])],
             parts.ToArray().Chunk(32).Select(word => new Address(word.AsSpan(12))));

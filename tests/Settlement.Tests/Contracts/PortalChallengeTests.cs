@@ -1,6 +1,6 @@
 using Cloud.Bridge.Withdrawals;
+using Cloud.Harness;
 using Cloud.L1.Abi;
-using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
@@ -23,7 +23,7 @@ public sealed class PortalChallengeTests(Anvil anvil)
         await portal.WaitAsync(TestPortal.Delay);
         await AssertWaitsAsync(WithdrawalHold.Challenge, provenAt + TestPortal.Challenge, "InChallengePeriod");
 
-        await portal.Rollup.SendAsync(RollupCalls.Query("pause"));
+        await portal.Rollup.SendAsync(ByName.Rollup("pause"));
         ulong pausedUntil = (await anvil.HeadAsync()).Timestamp + TestPortal.Pause;
         await portal.WaitAsync(TestPortal.Challenge);
         await AssertWaitsAsync(WithdrawalHold.Pause, pausedUntil, "PayoutsPaused");
@@ -56,7 +56,7 @@ public sealed class PortalChallengeTests(Anvil anvil)
         await portal.SendAsync(bad.Prove(forged, 0));
         Assert.Equal("OutputNotNewer", (await portal.ErrorAsync(good.Propose())).Name);
 
-        await portal.AsVerifierAsync(RollupCalls.Query("veto", bad.Number));
+        await portal.AsVerifierAsync(ByName.Rollup("veto", bad.Number));
         Assert.Equal(new WithdrawalStage.Waiting { IsVetoed = true }, await portal.StageAsync(honest, 10));
         Assert.Equal(0UL, await portal.ReadAsync("provenWithdrawals", new AbiTuple().Add(honest.Hash), 1));
         Assert.Equal("OutputVetoed", (await portal.ErrorAsync(bad.Propose())).Name);
@@ -82,10 +82,10 @@ public sealed class PortalChallengeTests(Anvil anvil)
         TestPortal.State second = await portal.ProveStateAsync(20, early, late);
         await portal.SendAsync(second.Propose());
         await portal.SendAsync(second.Prove(late, 0));
-        await portal.AsVerifierAsync(RollupCalls.Query("veto", second.Number));
+        await portal.AsVerifierAsync(ByName.Rollup("veto", second.Number));
         await portal.SendAsync(first.Propose());
         await portal.SendAsync(first.Prove(early, 0));
-        await portal.AsVerifierAsync(RollupCalls.Query("liftVeto"));
+        await portal.AsVerifierAsync(ByName.Rollup("liftVeto"));
 
         await portal.SendAsync(second.Propose());
         Assert.Equal("AlreadyProven", (await portal.ErrorAsync(second.Prove(early, 1))).Name);
@@ -104,13 +104,13 @@ public sealed class PortalChallengeTests(Anvil anvil)
         TestPortal.State good = await portal.ProveStateAsync(10, inFlight);
         TestPortal.State bad = await portal.ProveStateAsync(ulong.MaxValue - 1, inFlight);
         await portal.SendAsync(bad.Propose());
-        await portal.AsVerifierAsync(RollupCalls.Query("veto", bad.Number));
+        await portal.AsVerifierAsync(ByName.Rollup("veto", bad.Number));
         await portal.WaitAsync(2 * TestPortal.CloseDelay);
         await portal.Rollup.CloseAsync();
 
         await portal.SendAsync(good.Propose());
         await portal.SendAsync(good.Prove(inFlight, 0));
-        await portal.Rollup.SendAsync(RollupCalls.Query("pause"));
+        await portal.Rollup.SendAsync(ByName.Rollup("pause"));
         Assert.Equal("PayoutsPaused", (await portal.ErrorAsync(good.Claim(receiver))).Name);
         await portal.WaitAsync(TestPortal.Pause);
         Assert.Equal("CheckpointNotProven", (await portal.ErrorAsync(bad.Claim(receiver))).Name);

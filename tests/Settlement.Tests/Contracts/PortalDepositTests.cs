@@ -1,4 +1,5 @@
 using Cloud.Bridge.Withdrawals;
+using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -26,7 +27,7 @@ public sealed class PortalDepositTests(Anvil anvil)
         Assert.Equal((Anvil.Rich, to, 7UL, 5UL), Read(portal, await portal.SendAsync(call, 7UL)));
         Assert.Equal((Anvil.Rich, to, 7UL, 5UL), Read(portal, await portal.Rollup.SendAsync(call, 7UL)));
         Assert.Equal((Anvil.Rich, Anvil.Rich, 3UL, 3UL), Read(portal, await portal.SendAsync(default, 3UL)));
-        Assert.Empty((await portal.SendAsync(PortalCalls.Query("donateETH"), 100UL)).Logs);
+        Assert.Empty((await portal.SendAsync(ByName.Portal("donateETH"), 100UL)).Logs);
         Assert.Equal(1_117UL, await portal.BalanceAsync(portal.Address));
     }
 
@@ -62,8 +63,8 @@ public sealed class PortalDepositTests(Anvil anvil)
 
         Assert.Equal("OnlyPortal", (await portal.Rollup.RevertAsync(unpaid)).Name);
         Assert.Equal("WrongTarget", (await portal.ErrorAsync(PortalCalls.Deliver(throughPortal))).Name);
-        Assert.Equal("OnlyRollup", (await portal.ErrorAsync(PortalCalls.Query("recordDeposit", record))).Name);
-        Bytes upgrade = PortalCalls.Query("upgradeTo", new AbiTuple().Add(me).AddBytes([]));
+        Assert.Equal("OnlyRollup", (await portal.ErrorAsync(ByName.Portal("recordDeposit", record))).Name);
+        Bytes upgrade = ByName.Portal("upgradeTo", new AbiTuple().Add(me).AddBytes([]));
         Assert.Equal("OnlyRollup", (await portal.ErrorAsync(upgrade)).Name);
     }
 

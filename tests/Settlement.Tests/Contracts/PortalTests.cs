@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using Cloud.Bridge.Withdrawals;
+using Cloud.Harness;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -71,7 +73,7 @@ public sealed class PortalTests(Anvil anvil, ITestOutputHelper output)
         Assert.Equal("WrongNode(place: 0)", await ErrorAsync(PortalCalls.Prove(made, good, [])));
         Assert.Equal("OutputMismatch(index: 0)", await ErrorAsync(PortalCalls.Prove(richer, good with { StorageRoot = forged.Root }, forged.Prove(richer.Hash)!.Value)));
         Assert.Equal("OutputMismatch(index: 1)", await ErrorAsync(PortalCalls.Prove(made, good with { Index = 1 }, proof)));
-        Assert.Equal("NoOutput(l2OutputIndex: 1)", await ErrorAsync(PortalCalls.Query("getL2Output", new AbiTuple().Add(1UL))));
+        Assert.Equal("NoOutput(l2OutputIndex: 1)", await ErrorAsync(ByName.Portal("getL2Output", new AbiTuple().Add(1UL))));
     }
 
     [Fact]
@@ -177,7 +179,7 @@ public sealed class PortalTests(Anvil anvil, ITestOutputHelper output)
         CheckpointHeader header = await PostAsync(0, state);
         Bytes output = PortalCalls.ProposeOutput(1, _rollup.Records[1], header, state.Prove(Withdrawal.MessagePasser));
         await _rollup.GoToSlotAsync(_rollup.Parameters.EpochSlots * (_rollup.Parameters.ProofWindow + 1));
-        await _rollup.SendAsync(RollupCalls.Prune());
+        await _rollup.SendAsync(RollupAbi.Prune);
         Assert.Equal("CheckpointNotProven(number: 1)", await ErrorAsync(output));
     }
 
@@ -206,11 +208,11 @@ public sealed class PortalTests(Anvil anvil, ITestOutputHelper output)
         CheckpointRecord last = _rollup.Records[1];
         Bytes claim = PortalCalls.ClaimBalance(Receiver, last, header, state.Prove(caller));
         Assert.Equal("ChainGoesOn()", await ErrorAsync(claim));
-        Assert.StartsWith("ChainAlive", (await _rollup.RevertAsync(RollupCalls.Close())).ToString(), StringComparison.Ordinal);
+        Assert.StartsWith("ChainAlive", (await _rollup.RevertAsync(RollupAbi.Close)).ToString(), StringComparison.Ordinal);
 
         await anvil.GoToAsync((await anvil.HeadAsync()).Timestamp + CloseDelay);
         await _rollup.CloseAsync();
-        Assert.Equal("ChainClosed(number: 1)", (await _rollup.RevertAsync(RollupCalls.Close())).ToString());
+        Assert.Equal("ChainClosed(number: 1)", (await _rollup.RevertAsync(RollupAbi.Close)).ToString());
         Assert.Equal("ChainClosed(number: 1)", (await _rollup.RevertAsync(RollupCalls.Deposit(Receiver, 30_000, []))).ToString());
 
         UInt256 before = await BalanceAsync(Receiver);

@@ -1,3 +1,4 @@
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Settlement.Tests.Support;
@@ -23,7 +24,7 @@ public sealed class ProposeGasTests(Anvil anvil, ITestOutputHelper output)
             RingSize = 128,
             ExitDelay = RollupParameters.MinExitDelay(p.SlotDuration, 32, 2, 1),
         }, version: version);
-        await rollup.SendAsync(RollupCalls.WarmRing(0, 128));
+        await rollup.SendAsync(RollupAbi.WarmRing(0, 128));
         await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 100_000, [1, 2, 3]), 5UL);
         await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 100_000, [4, 5, 6]), 7UL);
         List<ulong> gas = [];

@@ -1,4 +1,5 @@
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.Transactions;
@@ -42,7 +43,7 @@ public sealed class ProposeTests(Anvil anvil)
     public async Task Before_genesis_there_is_no_slot()
     {
         TestRollup rollup = await TestRollup.DeployAsync(anvil);
-        ContractError error = await rollup.RevertAsync(RollupCalls.SetUpEpoch());
+        ContractError error = await rollup.RevertAsync(RollupAbi.SetUpEpoch);
         Assert.Equal($"BeforeGenesis(genesisTime: {rollup.Parameters.GenesisTime})", error.ToString());
         Bytes data = RollupCalls.Propose(default, default, rollup.Header(0).Encode(), 0, new byte[33]);
         Assert.Equal("BeforeGenesis", (await rollup.RevertAsync(data, sidecar: Sidecars.One)).Name);
@@ -275,7 +276,7 @@ public sealed class ProposeTests(Anvil anvil)
         TestRollup rollup = await TestRollup.StartAsync(anvil);
         await rollup.ProposeInAsync(0);
         Bytes before = await rollup.QueryAsync("checkpointHash", 1);
-        await rollup.SendAsync(RollupCalls.WarmRing(0, 1000));
+        await rollup.SendAsync(RollupAbi.WarmRing(0, 1000));
         Assert.Equal(before, await rollup.QueryAsync("checkpointHash", 1));
         await rollup.ProposeInAsync(1);
         Assert.Equal(2UL, (await rollup.TipsAsync()).PendingNumber);
@@ -287,9 +288,10 @@ public sealed class ProposeTests(Anvil anvil)
         TestRollup rollup = await TestRollup.StartAsync(anvil);
         await rollup.GoToSlotAsync(1);
         Bytes good = rollup.ProposeData(rollup.Header(1), Sidecars.One);
-        ContractError error = await rollup.RevertAsync(RollupCalls.Multicall([good, RollupCalls.Prune()]), sidecar: Sidecars.One);
+        ContractError error =
+            await rollup.RevertAsync(RollupAbi.Multicall([good, RollupAbi.Prune]), sidecar: Sidecars.One);
         Assert.Equal("NothingToPrune()", error.ToString());
-        await rollup.SendAsync(RollupCalls.Multicall([good]), sidecar: Sidecars.One);
+        await rollup.SendAsync(RollupAbi.Multicall([good]), sidecar: Sidecars.One);
         Assert.Equal(1UL, (await rollup.TipsAsync()).PendingNumber);
     }
 

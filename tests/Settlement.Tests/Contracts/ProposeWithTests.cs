@@ -1,4 +1,5 @@
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.Transactions;
@@ -18,7 +19,7 @@ public sealed class ProposeWithTests(Anvil anvil, ITestOutputHelper output)
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil);
         await rollup.GoToSlotAsync(1);
-        L1Receipt part = await rollup.SendAsync(RollupCalls.PostBlobs(), sidecar: Sidecars.Three);
+        L1Receipt part = await rollup.SendAsync(RollupAbi.PostBlobs, sidecar: Sidecars.Three);
         Hash256[] all = [.. Sidecars.One.VersionedHashes, .. Sidecars.Three.VersionedHashes];
         CheckpointHeader header = rollup.Header(1);
         byte[] proposer = rollup.KeyOf(rollup.CommitteeOf(1).ProposerAt(1));

@@ -1,7 +1,7 @@
 using Cloud.Bridge.Withdrawals;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Tests.Contracts;
@@ -18,7 +18,7 @@ public sealed class ProvenWithdrawalTests
         Bytes other = ProofOf(wanted with { Nonce = 6UL });
 
         Assert.Equal(wanted.Hash, PortalCalls.FindProven(ProofOf(wanted), proven)?.Hash);
-        Bytes both = RollupCalls.Multicall([other, ProofOf(wanted)]);
+        Bytes both = RollupAbi.Multicall([other, ProofOf(wanted)]);
         Assert.Equal(wanted.Hash, PortalCalls.FindProven(both, proven)?.Hash);
         Assert.Null(PortalCalls.FindProven(other, proven));
 

@@ -1,3 +1,4 @@
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Settlement.Tests.Support;
@@ -12,11 +13,11 @@ public sealed class PruneTests(Anvil anvil)
     public async Task Nothing_is_pruned_while_a_proof_can_still_come()
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil);
-        Assert.Equal("NothingToPrune()", (await rollup.RevertAsync(RollupCalls.Prune())).ToString());
+        Assert.Equal("NothingToPrune()", (await rollup.RevertAsync(RollupAbi.Prune)).ToString());
         await rollup.ProposeInAsync(1);
         await rollup.GoToSlotAsync(7);
         Assert.False((await rollup.TipsAsync()).PruneDue);
-        Assert.Equal("NothingToPrune()", (await rollup.RevertAsync(RollupCalls.Prune())).ToString());
+        Assert.Equal("NothingToPrune()", (await rollup.RevertAsync(RollupAbi.Prune)).ToString());
     }
 
     [Fact]
@@ -29,10 +30,10 @@ public sealed class PruneTests(Anvil anvil)
         await rollup.ProposeInAsync(3);
         await rollup.GoToSlotAsync(8);
         Assert.Equal(new RollupTips(3, 3, 0, 1, true), await rollup.TipsAsync());
-        L1Receipt receipt = await rollup.SendAsync(RollupCalls.Prune());
+        L1Receipt receipt = await rollup.SendAsync(RollupAbi.Prune);
         Assert.Equal(new RollupEvent.ChainPruned(1, 3), RollupEvent.Read(Assert.Single(receipt.Logs)));
         Assert.Equal(new RollupTips(1, 0, 0, 1, false), await rollup.TipsAsync());
-        Assert.Equal("NothingToPrune()", (await rollup.RevertAsync(RollupCalls.Prune())).ToString());
+        Assert.Equal("NothingToPrune()", (await rollup.RevertAsync(RollupAbi.Prune)).ToString());
     }
 
     [Fact]

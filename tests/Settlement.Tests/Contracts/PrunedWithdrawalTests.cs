@@ -59,7 +59,8 @@ public sealed class PrunedWithdrawalTests
                 "eth_getProof" when (string?)parameters[2] == "latest" => inner.CallAsync(
                     method, parameters, cancellationToken),
                 "eth_getLogs" when HasLogs => inner.CallAsync(method, parameters, cancellationToken),
-                _ => Task.FromException<JsonElement>(new L1Exception(new L1Failure.Refused(Endpoint, method, 4444, "pruned history unavailable", default))),
+                _ => Task.FromException<JsonElement>(new L1Exception(
+                    new L1Failure.Refused(Endpoint, method, 4444, "pruned history unavailable", default))),
             };
     }
 }

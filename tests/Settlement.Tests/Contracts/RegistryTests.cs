@@ -1,5 +1,6 @@
 using Cloud.Deployment.Governance;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -115,27 +116,27 @@ public sealed class RegistryTests(Anvil anvil)
         Address withdrawer = Anvil.AddressOf(withdrawerKey);
         await anvil.SendAsync(withdrawer, Bytes.Empty, Ether);
         await rollup.RegisterAsync(key, withdrawer);
-        Assert.Equal($"NotActive(validator: {validator})", (await rollup.RevertAsync(RollupCalls.RequestExit(validator), key: withdrawerKey)).ToString());
+        Assert.Equal($"NotActive(validator: {validator})", (await rollup.RevertAsync(RollupAbi.RequestExit(validator), key: withdrawerKey)).ToString());
         await rollup.SetUpAtAsync(4);
-        Assert.Equal($"NotWithdrawer(caller: {Anvil.Rich}, withdrawer: {withdrawer})", (await rollup.RevertAsync(RollupCalls.RequestExit(validator))).ToString());
-        await rollup.SendAsync(RollupCalls.RequestExit(validator), key: withdrawerKey);
+        Assert.Equal($"NotWithdrawer(caller: {Anvil.Rich}, withdrawer: {withdrawer})", (await rollup.RevertAsync(RollupAbi.RequestExit(validator))).ToString());
+        await rollup.SendAsync(RollupAbi.RequestExit(validator), key: withdrawerKey);
         Assert.Equal(Status.Exiting, await StatusAsync(rollup, key));
-        Assert.Equal($"NotActive(validator: {validator})", (await rollup.RevertAsync(RollupCalls.RequestExit(validator), key: withdrawerKey)).ToString());
-        Assert.Equal($"NotWithdrawable(validator: {validator}, withdrawableAt: 0)", (await rollup.RevertAsync(RollupCalls.WithdrawStake(validator))).ToString());
+        Assert.Equal($"NotActive(validator: {validator})", (await rollup.RevertAsync(RollupAbi.RequestExit(validator), key: withdrawerKey)).ToString());
+        Assert.Equal($"NotWithdrawable(validator: {validator}, withdrawableAt: 0)", (await rollup.RevertAsync(RollupAbi.WithdrawStake(validator))).ToString());
         L1Receipt removal = await rollup.SetUpAtAsync(8);
         ulong removedAt =
             (await anvil.Client.GetBlockAsync(removal.BlockHash, TestContext.Current.CancellationToken))!.Timestamp;
         ulong free = removedAt + rollup.Parameters.ExitDelay;
-        Assert.Equal($"NotWithdrawable(validator: {validator}, withdrawableAt: {free})", (await rollup.RevertAsync(RollupCalls.WithdrawStake(validator))).ToString());
+        Assert.Equal($"NotWithdrawable(validator: {validator}, withdrawableAt: {free})", (await rollup.RevertAsync(RollupAbi.WithdrawStake(validator))).ToString());
         await anvil.GoToAsync(free);
         UInt256 before =
             await anvil.Client.GetBalanceAsync(withdrawer, BlockTag.Latest, TestContext.Current.CancellationToken);
-        await rollup.SendAsync(RollupCalls.WithdrawStake(validator));
+        await rollup.SendAsync(RollupAbi.WithdrawStake(validator));
         UInt256 after =
             await anvil.Client.GetBalanceAsync(withdrawer, BlockTag.Latest, TestContext.Current.CancellationToken);
         Assert.Equal(Ether, after - before);
         Assert.Equal(Status.None, await StatusAsync(rollup, key));
-        Assert.Equal("NotWithdrawable", (await rollup.RevertAsync(RollupCalls.WithdrawStake(validator))).Name);
+        Assert.Equal("NotWithdrawable", (await rollup.RevertAsync(RollupAbi.WithdrawStake(validator))).Name);
     }
 
     [Fact]
@@ -144,7 +145,7 @@ public sealed class RegistryTests(Anvil anvil)
         TestRollup rollup = await TestRollup.StartAsync(anvil, validators: 9);
         foreach (int i in (int[])[0, 8, 4])
         {
-            await rollup.SendAsync(RollupCalls.RequestExit(Anvil.AddressOf(rollup.ValidatorKeys[i])));
+            await rollup.SendAsync(RollupAbi.RequestExit(Anvil.AddressOf(rollup.ValidatorKeys[i])));
         }
 
         await rollup.SetUpAtAsync(4);
@@ -174,12 +175,12 @@ public sealed class RegistryTests(Anvil anvil)
         {
             ["from"] = contract.ToString(),
             ["to"] = rollup.Address.ToString(),
-            ["data"] = RollupCalls.RequestExit(Anvil.AddressOf(key)).ToString(),
+            ["data"] = RollupAbi.RequestExit(Anvil.AddressOf(key)).ToString(),
         });
         Assert.True((await anvil.ReceiptAsync(Hash256.Parse(hash.GetString()!))).Succeeded);
         await anvil.GoToAsync(rollup.Parameters.GenesisTime + rollup.Parameters.ExitDelay + 1_000_000);
         Assert.Equal(
-            $"TransferFailed(to: {contract})", (await rollup.RevertAsync(RollupCalls.WithdrawStake(Anvil.AddressOf(key)))).ToString());
+            $"TransferFailed(to: {contract})", (await rollup.RevertAsync(RollupAbi.WithdrawStake(Anvil.AddressOf(key)))).ToString());
     }
 
     [Theory]

@@ -1,6 +1,7 @@
 using Cloud.Deployment.Fees;
 using Cloud.Deployment.Governance;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -70,12 +71,12 @@ public sealed class RepaymentTests(Anvil anvil)
         await SendAsync(Enrolment(1, _key, _key));
         Assert.Equal((100UL, 100UL, 5900UL), (await RepayAsync(), await RepayAsync(), await BalanceAsync(_owner)));
 
-        await _rollup.SendAsync(RollupCalls.RequestExit(Validator));
+        await _rollup.SendAsync(RollupAbi.RequestExit(Validator));
         await _rollup.SetUpAtAsync(8);
         await _rollup.GoToSlotAsync(1000);
         await SendAsync(default, 1000);
         Assert.Equal(225UL, await RepayAsync());
-        Assert.Equal("NotAWorker", await ErrorAsync(RepaymentCalls.Repay(Validator)));
+        Assert.Equal("NotAWorker", await ErrorAsync(TreasuryAbi.Repay(Validator)));
         Assert.Equal("NotAWorker", await ErrorAsync(Enrolment(2, _key)));
     }
 
@@ -90,7 +91,7 @@ public sealed class RepaymentTests(Anvil anvil)
         await SetBalanceAsync(own, Ether / 2);
         await SendAsync(default, 10 * Ether);
 
-        Assert.True((await anvil.SendAsync(key, _treasury, RepaymentCalls.Repay(Validator), gas: 5_000_000)).Succeeded);
+        Assert.True((await anvil.SendAsync(key, _treasury, TreasuryAbi.Repay(Validator), gas: 5_000_000)).Succeeded);
         Assert.InRange(await BalanceAsync(own), Ether - (Ether / 1000), Ether);
     }
 
@@ -98,11 +99,11 @@ public sealed class RepaymentTests(Anvil anvil)
     public async Task Strangers_replays_and_bad_keys_are_refused_by_name()
     {
         await StartAsync();
-        Bytes prover = RepaymentCalls.EnrolProver(Anvil.AddressOf(_rollup.ProverKeys[0]));
+        Bytes prover = TreasuryAbi.EnrolProver(Anvil.AddressOf(_rollup.ProverKeys[0]));
         await SendAsync(prover);
         await SendAsync(Enrolment(0, _key));
         Assert.Equal("AlreadyEnrolled", await ErrorAsync(prover));
-        Assert.Equal("NotAWorker", await ErrorAsync(RepaymentCalls.EnrolProver(_key)));
+        Assert.Equal("NotAWorker", await ErrorAsync(TreasuryAbi.EnrolProver(_key)));
         Assert.Equal("BadSignature", await ErrorAsync(Enrolment(0, _key)));
         foreach (Address[] keys in (Address[][])[[], [_treasury], [_key, _key, _key, _key]])
         {
@@ -172,7 +173,7 @@ public sealed class RepaymentTests(Anvil anvil)
     /// <summary>The key's balance afterwards.</summary>
     private async Task<ulong> RepayAsync()
     {
-        await SendAsync(RepaymentCalls.Repay(Validator));
+        await SendAsync(TreasuryAbi.Repay(Validator));
         return await BalanceAsync(_key);
     }
 

@@ -1,10 +1,11 @@
 using Cloud.Bridge.Withdrawals;
+using Cloud.Harness;
+using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Keeping;
-using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;
 
@@ -55,16 +56,16 @@ public sealed class RevocationTests(Anvil anvil)
         TestPortal portal = await TestPortal.StartAsync(anvil);
         (TestPortal.State good, TestRollup rollup) = (await portal.ProveStateAsync(10), portal.Rollup);
         TestPortal.State bad = await portal.ProveStateAsync(20);
-        Bytes revoke = ProofCalls.Revoke(good.Record);
+        Bytes revoke = RollupAbi.RevokeProofs(good.Record.ToAbi());
         Assert.Equal("NothingToRevoke", await rollup.ErrorOfAsync(revoke));
-        await portal.AsVerifierAsync(ProofCalls.Veto(bad.Number));
+        await portal.AsVerifierAsync(ByName.Rollup("veto", bad.Number));
         await portal.WaitAsync(TestPortal.CloseDelay - 1);
         Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(revoke));
 
         await portal.WaitAsync(1);
-        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupCalls.Close()));
-        Assert.Equal("CheckpointMismatch", await rollup.ErrorOfAsync(ProofCalls.Revoke(bad.Record)));
-        Assert.Equal("OnlyRollup", (await portal.ErrorAsync(PortalCalls.Query("deleteVetoedOutputs"))).Name);
+        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupAbi.Close));
+        Assert.Equal("CheckpointMismatch", await rollup.ErrorOfAsync(RollupAbi.RevokeProofs(bad.Record.ToAbi())));
+        Assert.Equal("OnlyRollup", (await portal.ErrorAsync(ByName.Portal("deleteVetoedOutputs"))).Name);
         Assert.Null(await rollup.ErrorOfAsync(revoke));
     }
 
@@ -81,8 +82,9 @@ public sealed class RevocationTests(Anvil anvil)
         good = provesOne ? await portal.ProveStateAsync(11) : good;
         await VetoAsync(portal, await portal.ProveStateAsync(30));
 
-        Assert.Null(await portal.Rollup.ErrorOfAsync(RollupCalls.AnnounceClose()));
-        Assert.Equal("NoSecondRevocation", await portal.Rollup.ErrorOfAsync(ProofCalls.Revoke(good.Record)));
+        Assert.Null(await portal.Rollup.ErrorOfAsync(RollupAbi.AnnounceClose));
+        Assert.Equal(
+            "NoSecondRevocation", await portal.Rollup.ErrorOfAsync(RollupAbi.RevokeProofs(good.Record.ToAbi())));
         await portal.WaitAsync(1);
         await portal.Rollup.CloseAsync();
         await portal.SendAsync(good.Claim(await portal.AccountAsync("receiver")));
@@ -97,8 +99,8 @@ public sealed class RevocationTests(Anvil anvil)
         TestPortal.State good = await portal.ProveStateAsync(11);
         await VetoAsync(portal, await portal.ProveStateAsync(20));
 
-        Assert.Equal("ChainAlive", await portal.Rollup.ErrorOfAsync(RollupCalls.Close()));
-        Assert.Null(await portal.Rollup.ErrorOfAsync(ProofCalls.Revoke(good.Record)));
+        Assert.Equal("ChainAlive", await portal.Rollup.ErrorOfAsync(RollupAbi.Close));
+        Assert.Null(await portal.Rollup.ErrorOfAsync(RollupAbi.RevokeProofs(good.Record.ToAbi())));
     }
 
     [Fact]
@@ -112,7 +114,7 @@ public sealed class RevocationTests(Anvil anvil)
             TimeSpan.FromMilliseconds(2), TimeProvider.System);
         await anvil.AskAsync("anvil_setBalance", $"{sender.Address}", "0x56bc75e2d63100000");
         Assert.Null(await TryAsync(good));
-        await portal.AsVerifierAsync(ProofCalls.Veto(bad.Number));
+        await portal.AsVerifierAsync(ByName.Rollup("veto", bad.Number));
         Assert.Null(await TryAsync(good));
 
         await portal.WaitAsync(TestPortal.CloseDelay);
@@ -140,10 +142,10 @@ public sealed class RevocationTests(Anvil anvil)
         await rollup.SetUpAtAsync(slot);
         rollup.Records.RemoveAt(1);
         CheckpointHeader header = rollup.Header(slot);
-        Bytes[] calls = [ProofCalls.Revoke(rollup.Tip), rollup.ProposeData(header, Sidecars.One)];
+        Bytes[] calls = [RollupAbi.RevokeProofs(rollup.Tip.ToAbi()), rollup.ProposeData(header, Sidecars.One)];
         rollup.Remember(header, Sidecars.One);
 
-        Bytes all = RollupCalls.Multicall([.. calls, rollup.SubmitProof(1, rollup.Tip, null, [])]);
+        Bytes all = RollupAbi.Multicall([.. calls, rollup.SubmitProof(1, rollup.Tip, null, [])]);
         Assert.Equal("JustRevoked", (await rollup.RevertAsync(all, sidecar: Sidecars.One)).Name);
     }
 
@@ -153,7 +155,7 @@ public sealed class RevocationTests(Anvil anvil)
         TestPortal portal = await TestPortal.StartAsync(anvil);
         TestPortal.State good = await portal.ProveStateAsync(10);
         await VetoAsync(portal, await portal.ProveStateAsync(20));
-        await portal.Rollup.SendAsync(ProofCalls.Revoke(good.Record));
+        await portal.Rollup.SendAsync(RollupAbi.RevokeProofs(good.Record.ToAbi()));
         await portal.WaitAsync(portal.Rollup.Parameters.GovernanceDelay);
         Assert.False(await portal.Rollup.IsAsync("usersCanLeave"));
         await portal.WaitAsync(1);
@@ -162,7 +164,7 @@ public sealed class RevocationTests(Anvil anvil)
 
     private static async Task VetoAsync(TestPortal portal, TestPortal.State state)
     {
-        await portal.AsVerifierAsync(ProofCalls.Veto(state.Number));
+        await portal.AsVerifierAsync(ByName.Rollup("veto", state.Number));
         await portal.WaitAsync(TestPortal.CloseDelay);
     }
 }

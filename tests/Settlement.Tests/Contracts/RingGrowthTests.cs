@@ -1,5 +1,5 @@
+using Cloud.Harness;
 using Cloud.L1.Abi;
-using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
@@ -73,7 +73,7 @@ public sealed class RingGrowthTests(Anvil anvil)
         Assert.Equal(error, await rollup.GovernorErrorAsync(Upgrade(code, version < 4 ? default : Grow(16))));
     }
 
-    private static Bytes Grow(ulong formerSize) => RollupCalls.Query("growRing", formerSize);
+    private static Bytes Grow(ulong formerSize) => ByName.Rollup("growRing", formerSize);
 
     private static Bytes Upgrade(Address code, Bytes firstCall) =>
         RollupSteps.Call("upgradeCore", new AbiTuple().Add(code).AddBytes(firstCall.Span));

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Governance;
+using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -39,7 +40,7 @@ public sealed class RollBackContractTests(Anvil anvil)
         async Task<bool> AskAsync(string function, int[] places)
         {
             AbiTuple arguments = new AbiTuple().Add(Hash256.Zero).AddBytes(provers.SignAt(Hash256.Zero, places));
-            return (await anvil.CallAsync(new(provers.Verifier, ProofCalls.OfVerifier(function, arguments))))
+            return (await anvil.CallAsync(new(provers.Verifier, ByName.Verifier(function, arguments))))
                 .Span[^1] == 1;
         }
     }

@@ -1,3 +1,5 @@
+using Cloud.Harness;
+using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
@@ -99,7 +101,7 @@ public sealed class RollCallTests(Anvil anvil)
     {
         await StartAsync();
         await _rollup.SendAsync(Signed(All[1], Witness));
-        await _rollup.SendAsync(RollupCalls.RequestExit(All[0]));
+        await _rollup.SendAsync(RollupAbi.RequestExit(All[0]));
         await _rollup.SendAsync(Signed(All[1], StrangerKey));
         Assert.Equal("NotReported", await ErrorAsync(Removal(All[1])));
     }
@@ -190,7 +192,7 @@ public sealed class RollCallTests(Anvil anvil)
         Assert.Empty(await StepAsync());
     }
 
-    private static Bytes Removal(Address validator) => RollupCalls.Query("removeAbsent", validator);
+    private static Bytes Removal(Address validator) => ByName.Rollup("removeAbsent", validator);
 
     private static IL1Signer SignerOf(byte[] key) => ((KeyResult.Loaded)LocalSigner.Create(key)).Signer;
 

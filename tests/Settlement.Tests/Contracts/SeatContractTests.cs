@@ -1,4 +1,6 @@
+using Cloud.Harness;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
@@ -48,11 +50,11 @@ public sealed class SeatContractTests(Anvil anvil)
     public async Task A_payer_lowers_its_own_seats_at_once_and_cannot_raise_them()
     {
         TestRollup rollup = await StartAsync();
-        Assert.Equal("TooManySeats", await rollup.ErrorOfAsync(RollupCalls.Query("limitSeats", 1), Payer));
+        Assert.Equal("TooManySeats", await rollup.ErrorOfAsync(ByName.Rollup("limitSeats", 1), Payer));
         await rollup.GovernAsync(Admit(Payer));
-        await rollup.SendAsync(RollupCalls.Query("limitSeats", 3), key: PayerKey);
-        Assert.Equal("TooManySeats", await rollup.ErrorOfAsync(RollupCalls.Query("limitSeats", 4), Payer));
-        await rollup.SendAsync(RollupCalls.Query("limitSeats", 1), key: PayerKey);
+        await rollup.SendAsync(ByName.Rollup("limitSeats", 3), key: PayerKey);
+        Assert.Equal("TooManySeats", await rollup.ErrorOfAsync(ByName.Rollup("limitSeats", 4), Payer));
+        await rollup.SendAsync(ByName.Rollup("limitSeats", 1), key: PayerKey);
         await PayAsync(rollup, TestRollup.Key("first"));
         Assert.Equal("NotAdmitted", await RefusalAsync(rollup, TestRollup.Key("second")));
     }
@@ -64,7 +66,7 @@ public sealed class SeatContractTests(Anvil anvil)
     {
         TestRollup rollup = await StartAsync();
         await rollup.GovernAsync(Admit(Payer));
-        await rollup.SendAsync(RollupCalls.Query("limitSeats", ulong.MaxValue), key: PayerKey);
+        await rollup.SendAsync(ByName.Rollup("limitSeats", ulong.MaxValue), key: PayerKey);
         await rollup.GovernAsync(
             isEjected ? Eject(Payer) : RollupSteps.Call("setAdmitted", new AbiTuple().Add(Payer).Add(0UL)));
         Assert.Equal("NotAdmitted", await RefusalAsync(rollup, TestRollup.Key("first")));
@@ -87,7 +89,7 @@ public sealed class SeatContractTests(Anvil anvil)
         TestRollup rollup = await StartAsync();
         byte[] key = TestRollup.Key("member");
         Bytes seats = RollupSteps.Call("setSeats", new AbiTuple().Add(Payer).Add(1UL));
-        await rollup.GovernAsync(RollupCalls.Multicall([seats, Admit(Anvil.AddressOf(key))]));
+        await rollup.GovernAsync(RollupAbi.Multicall([seats, Admit(Anvil.AddressOf(key))]));
         await PayAsync(rollup, key);
         Assert.Equal(1, (await anvil.CallAsync(SeatsOf(rollup))).Span[^1]);
     }
@@ -100,9 +102,9 @@ public sealed class SeatContractTests(Anvil anvil)
         TestRollup rollup = await StartAsync(version);
         byte[] key = rollup.ValidatorKeys[0];
         Address validator = Anvil.AddressOf(key);
-        await rollup.SendAsync(RollupCalls.RequestExit(validator));
+        await rollup.SendAsync(RollupAbi.RequestExit(validator));
         await rollup.GovernAsync(Admit(validator));
-        await rollup.SendAsync(RollupCalls.WithdrawStake(validator));
+        await rollup.SendAsync(RollupAbi.WithdrawStake(validator));
         if (version == 3)
         {
             await PayAsync(rollup, key);
@@ -139,7 +141,7 @@ public sealed class SeatContractTests(Anvil anvil)
         await rollup.SetUpAsync();
         Assert.Equal(1UL, await rollup.NumberAsync("validatorCount"));
         await anvil.WaitAsync(rollup.Parameters.ExitDelay);
-        L1Log paid = (await rollup.SendAsync(RollupCalls.WithdrawStake(validator))).LogOf("StakeWithdrawn");
+        L1Log paid = (await rollup.SendAsync(RollupAbi.WithdrawStake(validator))).LogOf("StakeWithdrawn");
         Assert.Equal(rollup.Parameters.Stake, UInt256.FromBigEndian(paid.Data.Span));
         Assert.Equal("NotAdmitted", await RefusalAsync(rollup, rollup.ValidatorKeys[0]));
     }
@@ -150,12 +152,12 @@ public sealed class SeatContractTests(Anvil anvil)
         TestRollup rollup = await StartAsync();
         await rollup.GoToSlotAsync(0);
         Address leaving = Anvil.AddressOf(rollup.ValidatorKeys[0]);
-        await rollup.SendAsync(RollupCalls.RequestExit(leaving));
+        await rollup.SendAsync(RollupAbi.RequestExit(leaving));
         await rollup.RegisterAsync(TestRollup.Key("queued"));
         Address queued = Anvil.AddressOf(TestRollup.Key("queued"));
 
         L1Receipt receipt =
-            await rollup.GovernAsync(RollupCalls.Multicall([Eject(leaving), Eject(Payer), Eject(queued)]));
+            await rollup.GovernAsync(RollupAbi.Multicall([Eject(leaving), Eject(Payer), Eject(queued)]));
         Assert.Equal(queued.AsTopic(), receipt.LogOf("ValidatorEjected").Topics[1]);
         await anvil.WaitAsync(4_000);
         await rollup.SetUpAsync();
@@ -166,9 +168,9 @@ public sealed class SeatContractTests(Anvil anvil)
     private static Bytes Admit(Address account) =>
         RollupSteps.Call("setAdmitted", new AbiTuple().Add(account).Add(1UL));
 
-    private static Bytes Eject(Address validator) => RollupCalls.Query("eject", validator);
+    private static Bytes Eject(Address validator) => ByName.Rollup("eject", validator);
 
-    private static L1Call SeatsOf(TestRollup rollup) => new(rollup.Address, RollupCalls.Query("seatsOf", Payer));
+    private static L1Call SeatsOf(TestRollup rollup) => new(rollup.Address, ByName.Rollup("seatsOf", Payer));
 
     private static Task<L1Receipt> PayAsync(TestRollup rollup, byte[] key) =>
         rollup.SendAsync(rollup.Registration(key), rollup.Parameters.Stake, key: PayerKey);

@@ -1,4 +1,4 @@
-using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Crypto;
@@ -84,10 +84,11 @@ public sealed class SkippedCommitContractTests(Anvil anvil)
             CompactSignature.From(Secp256k1.Sign(committer ?? Member, rollup.Domains.Digest(commit)));
         CompactSignature skipped = CompactSignature.From(
             Secp256k1.Sign(Member, SignedSkip.MessageOf(rollup.Context, 5, from, 7, skip).Digest));
-        Bytes evidence = new AbiTuple()
-            .Add(slot).Add(index).Add(Anvil.Rich).Add(RollupCalls.Encode(new EquivocatingMessage(chunk, committed)))
-            .Add(new AbiTuple().Add(5UL).Add(from).Add(7UL).Add(skipped.R).Add(skipped.Vs))
-            .EncodeCall(ContractArtifact.FaultJudge.Selector("slashSkippedCommit").Span);
-        return RollupSteps.Call("slash", new AbiTuple().AddBytes(evidence.Span));
+        return RollupAbi.Slash(FaultJudgeAbi.SlashSkippedCommit(
+            slot,
+            index,
+            Anvil.Rich,
+            new EquivocatingMessage(chunk, committed).ToAbi(),
+            new(5, from, 7, skipped.R, skipped.Vs)));
     }
 }

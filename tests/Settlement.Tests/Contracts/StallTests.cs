@@ -1,8 +1,9 @@
+using Cloud.Harness;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;
@@ -60,13 +61,13 @@ public sealed class StallTests(Anvil anvil)
         await rollup.ProveTipAsync();
         await rollup.VetoAsync(2, 1);
         await anvil.WaitAsync(2 * rollup.Parameters.CloseDelay);
-        Assert.Null(await rollup.ErrorOfAsync(RollupCalls.AnnounceClose()));
+        Assert.Null(await rollup.ErrorOfAsync(RollupAbi.AnnounceClose));
 
-        await rollup.GovernAsync(RollupCalls.Query("overrule", Anvil.AddressOf(rollup.ProverKeys[2])));
+        await rollup.GovernAsync(ByName.Rollup("overrule", Anvil.AddressOf(rollup.ProverKeys[2])));
         await anvil.WaitAsync(Day - 100);
-        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupCalls.Close()));
+        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupAbi.Close));
         await anvil.WaitAsync(100);
-        Assert.Null(await rollup.ErrorOfAsync(RollupCalls.AnnounceClose()));
+        Assert.Null(await rollup.ErrorOfAsync(RollupAbi.AnnounceClose));
     }
 
     [Theory]
@@ -78,23 +79,23 @@ public sealed class StallTests(Anvil anvil)
         await rollup.ProposeInAsync(0);
         await rollup.ProveTipAsync();
         await anvil.WaitAsync(rollup.Parameters.CloseDelay);
-        Assert.Equal(version == 3 ? null : "NotAnnounced", await rollup.ErrorOfAsync(RollupCalls.Close()));
+        Assert.Equal(version == 3 ? null : "NotAnnounced", await rollup.ErrorOfAsync(RollupAbi.Close));
         if (version == 3)
         {
             return;
         }
 
-        await rollup.SendAsync(RollupCalls.AnnounceClose());
+        await rollup.SendAsync(RollupAbi.AnnounceClose);
         await rollup.SetUpAsync();
         await rollup.ProposeInAsync((ulong)await rollup.NumberAsync("currentSlot") + 1);
-        Assert.Equal("NoticeRunning", await rollup.ErrorOfAsync(RollupCalls.Close()));
+        Assert.Equal("NoticeRunning", await rollup.ErrorOfAsync(RollupAbi.Close));
         await rollup.ProveTipAsync();
         await anvil.WaitAsync(2 * rollup.Parameters.ProvingTime);
-        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupCalls.Close()));
+        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupAbi.Close));
 
         // The old announcement does not serve the next time.
         await anvil.WaitAsync(rollup.Parameters.CloseDelay);
-        Assert.Equal("NotAnnounced", await rollup.ErrorOfAsync(RollupCalls.Close()));
+        Assert.Equal("NotAnnounced", await rollup.ErrorOfAsync(RollupAbi.Close));
     }
 
     [Fact]
@@ -102,30 +103,30 @@ public sealed class StallTests(Anvil anvil)
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1);
         await anvil.GoToAsync(rollup.Parameters.GenesisTime + rollup.Parameters.CloseDelay);
-        await rollup.SendAsync(RollupCalls.AnnounceClose());
+        await rollup.SendAsync(RollupAbi.AnnounceClose);
         await anvil.WaitAsync(rollup.Parameters.CloseDelay);
-        Assert.Equal("NoticeRunning", await rollup.ErrorOfAsync(RollupCalls.Close()));
+        Assert.Equal("NoticeRunning", await rollup.ErrorOfAsync(RollupAbi.Close));
         await anvil.AskAsync("anvil_mine", rollup.Parameters.ProvingTime / 12, 0);
-        Assert.Null(await rollup.ErrorOfAsync(RollupCalls.Close()));
+        Assert.Null(await rollup.ErrorOfAsync(RollupAbi.Close));
     }
 
     [Fact]
     public async Task Nobody_announces_the_end_early_or_puts_it_off_by_announcing_it_again()
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1);
-        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupCalls.AnnounceClose()));
+        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupAbi.AnnounceClose));
         await anvil.GoToAsync(rollup.Parameters.GenesisTime + rollup.Parameters.CloseDelay);
-        L1Log announced = (await rollup.SendAsync(RollupCalls.AnnounceClose())).LogOf("CloseAnnounced");
+        L1Log announced = (await rollup.SendAsync(RollupAbi.AnnounceClose)).LogOf("CloseAnnounced");
         ulong closable = (await anvil.HeadAsync()).Timestamp + (2 * rollup.Parameters.ProvingTime);
         Assert.Equal(closable, new AbiReader(announced.Data.Span).UInt64());
 
         await anvil.AskAsync("anvil_mine", rollup.Parameters.ProvingTime / 12, 0);
         await anvil.GoToAsync(closable - 1);
-        Assert.Equal("AlreadyAnnounced", await rollup.ErrorOfAsync(RollupCalls.AnnounceClose()));
-        Assert.Equal("NoticeRunning", await rollup.ErrorOfAsync(RollupCalls.Close()));
+        Assert.Equal("AlreadyAnnounced", await rollup.ErrorOfAsync(RollupAbi.AnnounceClose));
+        Assert.Equal("NoticeRunning", await rollup.ErrorOfAsync(RollupAbi.Close));
         await anvil.GoToAsync(closable);
-        await rollup.SendAsync(RollupCalls.Close());
-        Assert.Equal("ChainClosed", await rollup.ErrorOfAsync(RollupCalls.AnnounceClose()));
+        await rollup.SendAsync(RollupAbi.Close);
+        Assert.Equal("ChainClosed", await rollup.ErrorOfAsync(RollupAbi.AnnounceClose));
     }
 
     [Theory]
@@ -139,11 +140,11 @@ public sealed class StallTests(Anvil anvil)
         await rollup.ProveTipAsync();
         await rollup.VetoAsync(2, 1);
         await anvil.WaitAsync(rollup.Parameters.CloseDelay);
-        await rollup.SendAsync(ProofCalls.LiftVeto(), key: rollup.ProverKeys[2]);
+        await rollup.SendAsync(RollupAbi.LiftVeto, key: rollup.ProverKeys[2]);
 
         await anvil.WaitAsync(Math.Max(period, rollup.Parameters.ProvingTime) - 100);
-        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupCalls.Close()));
+        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupAbi.Close));
         await anvil.WaitAsync(100);
-        Assert.Null(await rollup.ErrorOfAsync(RollupCalls.AnnounceClose()));
+        Assert.Null(await rollup.ErrorOfAsync(RollupAbi.AnnounceClose));
     }
 }

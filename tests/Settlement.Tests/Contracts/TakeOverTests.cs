@@ -1,5 +1,7 @@
 using Cloud.Deployment.Governance;
+using Cloud.Harness;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
@@ -29,7 +31,7 @@ public sealed class TakeOverTests(Anvil anvil)
         await _rollup.ProposeInAsync(0);
         await _rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []), 1UL);
         await _rollup.GoToSlotAsync(25);
-        Bytes replacement = RollupCalls.Query("setVerifier", _standby.Verifier);
+        Bytes replacement = ByName.Rollup("setVerifier", _standby.Verifier);
         Assert.Equal("UsersCannotLeave", await _rollup.GovernorErrorAsync(replacement));
         Bytes proof = await _standby.ProofAsync(_rollup);
         if (version == 3)
@@ -42,8 +44,8 @@ public sealed class TakeOverTests(Anvil anvil)
         }
 
         await anvil.GoToAsync(_rollup.Parameters.GenesisTime + CloseDelay);
-        Assert.Equal(version == 3 ? null : "ChainAlive", await _rollup.ErrorOfAsync(RollupCalls.Close()));
-        Bytes payout = RollupCalls.Query("releasePayouts", 1);
+        Assert.Equal(version == 3 ? null : "ChainAlive", await _rollup.ErrorOfAsync(RollupAbi.Close));
+        Bytes payout = ByName.Rollup("releasePayouts", 1);
         Assert.Equal(version == 3 ? "NotProven" : null, await _rollup.ErrorOfAsync(payout));
     }
 
@@ -52,11 +54,11 @@ public sealed class TakeOverTests(Anvil anvil)
     {
         await StartAsync();
         await anvil.GoToAsync(_rollup.Parameters.GenesisTime + CloseDelay);
-        await _rollup.SendAsync(RollupCalls.AnnounceClose());
+        await _rollup.SendAsync(RollupAbi.AnnounceClose);
         await _rollup.SetUpAsync();
         await _rollup.ProposeInAsync((ulong)await _rollup.NumberAsync("currentSlot") + 1);
         await _rollup.SendAsync(await _standby.ProofAsync(_rollup));
-        Assert.Equal("ChainAlive", await _rollup.ErrorOfAsync(RollupCalls.Close()));
+        Assert.Equal("ChainAlive", await _rollup.ErrorOfAsync(RollupAbi.Close));
     }
 
     [Fact]
@@ -139,7 +141,7 @@ public sealed class TakeOverTests(Anvil anvil)
             RollupSteps.Call("confirmProof", new AbiTuple().Add(1UL).AddBytes(_standby.Sign(statement, 3)));
         Assert.Equal("ProofRefused", await _rollup.ErrorOfAsync(confirmation));
         await anvil.WaitAsync(Challenge - 100);
-        Bytes payout = RollupCalls.Query("releasePayouts", 1);
+        Bytes payout = ByName.Rollup("releasePayouts", 1);
         Assert.Equal("InChallengePeriod", await _rollup.ErrorOfAsync(payout));
         await _rollup.VetoAsync(0, 1);
         await anvil.WaitAsync(Challenge);
@@ -167,13 +169,13 @@ public sealed class TakeOverTests(Anvil anvil)
 
         Assert.Equal(!isTakenBack, await _rollup.IsAsync("standby", word: 3));
         await anvil.WaitAsync(_rollup.Parameters.GovernanceDelay);
-        Bytes veto = RollupCalls.Query("veto", 1);
+        Bytes veto = ByName.Rollup("veto", 1);
         Address former = Anvil.AddressOf(_rollup.ProverKeys[0]);
         Assert.Equal("ChallengePeriodOver", await _rollup.ErrorOfAsync(veto, former));
         Assert.Equal("StandbyHasTakenOver", await _rollup.GovernorErrorAsync(SetStandby(default)));
 
         TestProvers next = await TestProvers.DeployAsync(anvil, "next");
-        await _rollup.GovernAsync(RollupCalls.Query("setVerifier", next.Verifier));
+        await _rollup.GovernAsync(ByName.Rollup("setVerifier", next.Verifier));
         Assert.Equal(_standby.Verifier, await _rollup.AddressAsync("standby"));
         Assert.False(await _rollup.IsAsync("standby", word: 2));
         Assert.Equal("NotAVerifier", await _rollup.ErrorOfAsync(veto, former));
@@ -201,7 +203,7 @@ public sealed class TakeOverTests(Anvil anvil)
             RollupSteps.Call("setTerm", new AbiTuple().Add((ulong)RollupTerm.StandbyDelay).Add(seconds));
     }
 
-    private static Bytes SetStandby(Address verifier) => RollupCalls.Query("setStandby", verifier);
+    private static Bytes SetStandby(Address verifier) => ByName.Rollup("setStandby", verifier);
 
     private Task<bool> IsDueAsync() => _rollup.IsAsync("standby", word: 1);
 

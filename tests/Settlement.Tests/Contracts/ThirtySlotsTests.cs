@@ -3,6 +3,8 @@ using System.Globalization;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Execution.Verification;
+using Cloud.Harness;
+using Cloud.L1.Bindings;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -154,7 +156,7 @@ public sealed class ThirtySlotsTests(ITestOutputHelper output) : IAsyncLifetime
             ExitDelay = RollupParameters.MinExitDelay(p.SlotDuration, EpochSlots, 2, 1),
         });
         _chain = new TestChain(new TestBlockRules(_rollup.Parameters.GenesisTime, _rollup.Parameters.SlotDuration));
-        await _rollup.SendAsync(RollupCalls.WarmRing(0, 32));
+        await _rollup.SendAsync(RollupAbi.WarmRing(0, 32));
         _keeper = new Keeper(await SenderAsync("keeper"), _rollup.Address, RollupClock.Of(_rollup.Parameters));
         (_follower, _blobs) = Follower("follower");
         _first = new Prover(Follower("prover 0").Follower, TestKeys.Signer("prover 0"), Shares(), await SenderAsync("submitter"), Options());
@@ -195,7 +197,7 @@ public sealed class ThirtySlotsTests(ITestOutputHelper output) : IAsyncLifetime
             return;
         }
 
-        await _rollup.SendAsync(RollupCalls.Multicall([before, _rollup.ProposeData(data.Header, sidecar, _deposits)]), sidecar: sidecar);
+        await _rollup.SendAsync(RollupAbi.Multicall([before, _rollup.ProposeData(data.Header, sidecar, _deposits)]), sidecar: sidecar);
         _rollup.Remember(data.Header, sidecar, _deposits);
     }
 
@@ -305,7 +307,7 @@ public sealed class ThirtySlotsTests(ITestOutputHelper output) : IAsyncLifetime
         await _anvil.AskAsync("anvil_mine", 6);
         await FollowAsync();
         Assert.Equal(good, _events.OfType<FollowerEvent.Finalized>().Last().Number);
-        CallOutcome final = await _anvil.Client.CallAsync(new L1Call(_rollup.Address, RollupCalls.Query("tips")), BlockTag.Finalized, Cancel);
+        CallOutcome final = await _anvil.Client.CallAsync(new L1Call(_rollup.Address, ByName.Rollup("tips")), BlockTag.Finalized, Cancel);
         Assert.Equal(12UL, RollupTips.Read(Assert.IsType<CallOutcome.Returned>(final).Data)!.ProvenNumber);
     }
 

@@ -189,7 +189,7 @@ public sealed class TreasuryTests(Anvil anvil)
     }
 
     private async Task<TreasuryState> StateAsync() =>
-        TreasuryState.Read(_treasury, await anvil.CallAsync(new L1Call(_treasury, TreasuryCalls.Status)))!;
+        (await TreasuryState.ReadAsync(new PinnedViews(anvil.Client, default, BlockTag.Latest, Cancel), _treasury))!;
 
     private async Task SetBalanceAsync(Address account, ulong wei) =>
         await anvil.AskAsync("anvil_setBalance", $"{account}", ((UInt256)wei).ToQuantity());

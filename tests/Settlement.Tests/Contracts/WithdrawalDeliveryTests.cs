@@ -1,6 +1,6 @@
 using Cloud.Bridge.Withdrawals;
+using Cloud.Harness;
 using Cloud.L1.Abi;
-using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
@@ -64,7 +64,7 @@ public sealed class WithdrawalDeliveryTests(Anvil anvil)
         Assert.Equal("RedirectTooSoon", (await portal.ErrorAsync(redirect)).Name);
 
         // Time in which nobody could deliver it does not count.
-        await portal.Rollup.SendAsync(RollupCalls.Query("pause"));
+        await portal.Rollup.SendAsync(ByName.Rollup("pause"));
         await portal.WaitAsync(TestPortal.Pause + TestPortal.Challenge);
         Assert.Equal("RedirectTooSoon", (await portal.ErrorAsync(redirect)).Name);
         await portal.WaitAsync(TestPortal.Delay);

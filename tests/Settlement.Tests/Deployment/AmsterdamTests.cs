@@ -4,6 +4,7 @@ using Cloud.Bridge.Withdrawals;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Provisioning;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
@@ -89,7 +90,7 @@ public sealed class AmsterdamTests
     {
         await using Anvil anvil = await Anvil.StartAsync();
         TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 48);
-        await rollup.SendAsync(RollupCalls.WarmRing(0, rollup.Parameters.RingSize));
+        await rollup.SendAsync(RollupAbi.WarmRing(0, rollup.Parameters.RingSize));
         await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 100_000, [1]), 5UL);
         await rollup.ProposeInAsync(1);
         await rollup.GoToSlotAsync(2);
@@ -125,13 +126,13 @@ public sealed class AmsterdamTests
         Bytes invalidation = RollupCalls.Invalidate(rollup.Accuse(1, badBlobs));
         rollup.Records.RemoveAt(1);
         await rollup.GoToSlotAsync(9);
-        Bytes replacement = RollupCalls.Multicall([invalidation, rollup.ProposeData(rollup.Header(9), Sidecars.One)]);
+        Bytes replacement = RollupAbi.Multicall([invalidation, rollup.ProposeData(rollup.Header(9), Sidecars.One)]);
         ByTable(await rollup.SendAsync(replacement, sidecar: Sidecars.One), invalidates: true);
         rollup.Remember(rollup.Header(9), Sidecars.One);
 
         await rollup.GoToSlotAsync(10);
         BlobSidecar six = Sidecars.Of([.. Sidecars.Three.Blobs, .. Sidecars.Three.Blobs]);
-        ByTable(await rollup.SendAsync(RollupCalls.PostBlobs(), sidecar: six));
+        ByTable(await rollup.SendAsync(RollupAbi.PostBlobs, sidecar: six));
         Hash256[] all = [.. Sidecars.One.VersionedHashes, .. six.VersionedHashes];
         CheckpointHeader large = rollup.Header(10);
         byte[] proposer = rollup.KeyOf(rollup.CommitteeOf(10).ProposerAt(10));
@@ -162,7 +163,7 @@ public sealed class AmsterdamTests
         await using TwoChains chains =
             await TwoChains.StartAsync(p => p with { CloseDelay = CloseDelay, CallWindow = 1 });
         TestRollup rollup = chains.Rollup;
-        await rollup.SendAsync(RollupCalls.WarmRing(0, 4));
+        await rollup.SendAsync(RollupAbi.WarmRing(0, 4));
         TokenBridge bridge = new(rollup.Address);
         (Address token, Address tokenOnL2) = await CrossAsync(chains, bridge);
         await RewardAsync(chains);
@@ -176,7 +177,7 @@ public sealed class AmsterdamTests
         await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []), 70UL);
         await OnL1Async(chains, bridge.OnL1, TokenBridge.Send(token, tokenOnL2, Anvil.Rich, 40));
         await chains.L1.GoToAsync((await chains.L1.HeadAsync()).Timestamp + CloseDelay);
-        await rollup.SendAsync(RollupCalls.Prune());
+        await rollup.SendAsync(RollupAbi.Prune);
         await rollup.CloseAsync();
         ImmutableArray<InboxMessage> inbox = await chains.ReadInboxAsync();
         await chains.PortalAsync(PortalCalls.ClaimBalance(NewAccount("balance"), last, chains.Header, ofAccount));
@@ -188,7 +189,7 @@ public sealed class AmsterdamTests
 
         await rollup.SetUpAsync();
         await chains.L1.GoToAsync((await chains.L1.HeadAsync()).Timestamp + rollup.Parameters.ExitDelay);
-        await rollup.SendAsync(RollupCalls.WithdrawStake(Anvil.AddressOf(rollup.ValidatorKeys[0])));
+        await rollup.SendAsync(RollupAbi.WithdrawStake(Anvil.AddressOf(rollup.ValidatorKeys[0])));
 
         // The test of the table has these three.
         IEnumerable<string> sent = (await ReplayAsync(chains.L1)).Select(NameOf);
@@ -255,7 +256,7 @@ public sealed class AmsterdamTests
     {
         TestRollup rollup = chains.Rollup;
         (CheckpointRecord proven, ulong deposits) = (rollup.Tip, chains.Taken);
-        await rollup.SendAsync(RollupCalls.RequestExit(Anvil.AddressOf(rollup.ValidatorKeys[0])));
+        await rollup.SendAsync(RollupAbi.RequestExit(Anvil.AddressOf(rollup.ValidatorKeys[0])));
         await rollup.RegisterAsync(TestRollup.Key("joins after genesis"));
 
         byte[] liar = rollup.ValidatorKeys[1];

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Provisioning;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
@@ -54,7 +55,7 @@ public sealed class OperatingCostTests(ITestOutputHelper output)
         });
 
         // The first of each kind writes storage that later ones find in use.
-        await rollup.SendAsync(RollupCalls.WarmRing(0, 5));
+        await rollup.SendAsync(RollupAbi.WarmRing(0, 5));
         await rollup.ProposeInAsync(1);
         await PostBatchAsync(rollup, 2);
         await rollup.SetUpAtAsync(EpochSlots + 5);

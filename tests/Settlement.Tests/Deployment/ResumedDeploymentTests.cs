@@ -5,9 +5,10 @@ using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Provisioning;
+using Cloud.Harness;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.Protocol.Batches;
@@ -150,7 +151,7 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
         // Version 3 publishes no genesis file.
         await AssertWholeAsync(await DeployAsync(), otherTransactions: -1);
         RollupDeployment saved = RollupDeployment.Load(_folder.Path)!;
-        Bytes version = await _anvil.CallAsync(new L1Call(saved.Genesis.Rollup, RollupCalls.Query("VERSION")));
+        Bytes version = await _anvil.CallAsync(new L1Call(saved.Genesis.Rollup, ByName.Rollup("VERSION")));
         Assert.Equal((3UL, 3UL), (saved.Version, new AbiReader(version.Span).UInt64()));
     }
 
@@ -193,7 +194,7 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
         await _anvil.GoToAsync((ulong)DeploymentRecord.Load(_folder.Path)!.Genesis!.Value);
         JsonElement logs = await _anvil.AskAsync("eth_getLogs", new JsonObject { ["fromBlock"] = "0x0" });
         Address rollup = Address.Parse(logs.EnumerateArray().Last().GetProperty("address").GetString()!);
-        Assert.True((await _anvil.SendAsync(rollup, RollupCalls.SetUpEpoch())).Succeeded);
+        Assert.True((await _anvil.SendAsync(rollup, RollupAbi.SetUpEpoch)).Succeeded);
         await AssertWholeAsync(await DeployAsync(), otherTransactions: -1);
     }
 
@@ -287,7 +288,7 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
         }
 
         async Task<UInt256> AskAsync(string function, ulong? argument = null) => UInt256.FromBigEndian(
-            (await _anvil.CallAsync(new L1Call(saved.Genesis.Rollup, RollupCalls.Query(function, argument)))).Span);
+            (await _anvil.CallAsync(new L1Call(saved.Genesis.Rollup, ByName.Rollup(function, argument)))).Span);
     }
 
     private async Task GiveAsync(ulong ether) =>

@@ -1,8 +1,8 @@
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Validators;
+using Cloud.Harness;
 using Cloud.L1.Abi;
-using Cloud.L1.Contracts;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Deployment;
@@ -24,9 +24,9 @@ public sealed class RunningGateTests(Anvil anvil)
             RollupSteps.Call("setTerm", new AbiTuple().Add((ulong)RollupTerm.OpenRegistration).Add(0UL)));
         Assert.Null(await FindAsync(rollup, "open-registration"));
         Assert.NotNull(await FindAsync(rollup, "payer-seats"));
-        await rollup.SendAsync(RollupCalls.Query("limitSeats", 2), key: payer);
+        await rollup.SendAsync(ByName.Rollup("limitSeats", 2), key: payer);
         Assert.NotNull(await FindAsync(rollup, "payer-seats"));
-        await rollup.SendAsync(RollupCalls.Query("limitSeats", 1), key: payer);
+        await rollup.SendAsync(ByName.Rollup("limitSeats", 1), key: payer);
         Assert.Null(await FindAsync(rollup, "payer-seats"));
     }
 
@@ -34,7 +34,7 @@ public sealed class RunningGateTests(Anvil anvil)
     public async Task A_payer_without_seats_is_an_open_point_while_it_can_exit_the_validators()
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 4);
-        await rollup.SendAsync(RollupCalls.Query("limitSeats", 0));
+        await rollup.SendAsync(ByName.Rollup("limitSeats", 0));
         Assert.NotNull(await FindAsync(rollup, "payer-seats"));
     }
 

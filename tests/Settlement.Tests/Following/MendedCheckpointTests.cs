@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.L1.Bindings;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -175,7 +176,7 @@ public sealed class MendedCheckpointTests(Anvil anvil) : IClassFixture<Anvil>, I
         Bytes posting = _rollup.ProposeData(header, unsigned);
         _rollup.Remember(header, unsigned);
         Bytes removal = RollupCalls.Invalidate(_rollup.Accuse(1, unsigned));
-        await _rollup.SendAsync(RollupCalls.Multicall([posting, removal, posting]), sidecar: unsigned);
+        await _rollup.SendAsync(RollupAbi.Multicall([posting, removal, posting]), sidecar: unsigned);
         await _rollup.SendAsync(RepairCalls.Mend(1, []), sidecar: Sidecars.One);
         WatcherView view = await ViewAsync();
 
@@ -230,7 +231,7 @@ public sealed class MendedCheckpointTests(Anvil anvil) : IClassFixture<Anvil>, I
         new Random(1).Shuffle(ahead);
         foreach (Bytes blob in ahead)
         {
-            await _rollup.SendAsync(RollupCalls.PostBlobs(), sidecar: Sidecars.Of(blob));
+            await _rollup.SendAsync(RollupAbi.PostBlobs, sidecar: Sidecars.Of(blob));
         }
 
         _rollup.IsWrapped = true;

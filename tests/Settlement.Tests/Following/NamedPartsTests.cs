@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.L1.Bindings;
 using Cloud.L1.Blobs;
 using Cloud.L1.Contracts;
 using Cloud.L1.Transactions;
@@ -98,7 +99,7 @@ public sealed class NamedPartsTests(Anvil anvil) : IClassFixture<Anvil>, IDispos
         BlobSidecar own = BlobSidecarBuilder.Build(blobs);
         if (isPosted)
         {
-            await rollup.SendAsync(RollupCalls.PostBlobs(), sidecar: Sidecars.One);
+            await rollup.SendAsync(RollupAbi.PostBlobs, sidecar: Sidecars.One);
         }
 
         Hash256[] part = [.. Sidecars.One.VersionedHashes];

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.L1.Bindings;
 using Cloud.L1.Blobs;
 using Cloud.L1.Contracts;
 using Cloud.L1.Transactions;
@@ -130,7 +131,7 @@ public sealed class WrappedPostingTests(Anvil anvil) : IClassFixture<Anvil>, IAs
     private async Task PruneAsync()
     {
         await _rollup.GoToSlotAsync((_rollup.Parameters.ProofWindow + 1) * _rollup.Parameters.EpochSlots);
-        await _rollup.SendAsync(RollupCalls.Prune());
+        await _rollup.SendAsync(RollupAbi.Prune);
     }
 
     private async Task PollUntilAsync(RollupL1 l1, Func<bool> isDone)
@@ -152,7 +153,7 @@ public sealed class WrappedPostingTests(Anvil anvil) : IClassFixture<Anvil>, IAs
     }
 
     private async Task PostAheadAsync(BlobSidecar part) =>
-        await _rollup.SendAsync(RollupCalls.PostBlobs(), sidecar: part);
+        await _rollup.SendAsync(RollupAbi.PostBlobs, sidecar: part);
 
     /// <summary>In slot 0 the contract does not check that the parts were posted, so no event shows them.</summary>
     /// <param name="decoy">What the calldata shows behind the call, where the contract ignores it.</param>

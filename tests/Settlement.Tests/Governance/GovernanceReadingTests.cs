@@ -1,8 +1,8 @@
 using Cloud.Deployment.Governance;
 using Cloud.Duties.Alarms;
 using Cloud.Execution.Processing;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Tests.Governance;
@@ -34,7 +34,7 @@ public sealed class GovernanceReadingTests
     public void Damaged_calldata_is_described_in_plain_text_and_never_throws()
     {
         Random random = new(35);
-        L1Call all = new(Account, RollupCalls.Multicall([.. Changes.Select(change => Calls.Encode(change).Data)]));
+        L1Call all = new(Account, RollupAbi.Multicall([.. Changes.Select(change => Calls.Encode(change).Data)]));
         L1Call[] calls = [all, .. Changes.Select(Calls.Encode)];
         for (int i = 0; i < 5_000; i++)
         {

@@ -2,11 +2,12 @@ using System.Text.Json;
 using Cloud.Cli.Funds;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Validators;
+using Cloud.Harness;
+using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Governance;
@@ -38,7 +39,7 @@ public sealed class RemedyCommandTests(Anvil anvil) : IClassFixture<Anvil>
         await _rollup.ProposeInAsync(0);
         await _rollup.SendAsync(_rollup.SubmitProof(1, _rollup.Tip, null, await _rollup.ProofAsync(1)));
         byte[] vetoing = await _governing.FundAsync(_rollup.ProverKeys[2]);
-        await _rollup.SendAsync(ProofCalls.Veto(1), key: vetoing);
+        await _rollup.SendAsync(ByName.Rollup("veto", 1), key: vetoing);
         await new GovernTerminal(_rollup, OwnerKey).RefusedAsync("council pause", "is not the council");
         await _governing.SendAsync(Assert.Single(await council.CalldataAsync("council pause")), CouncilKey);
         await council.JsonAsync($"council eject {Validator}");
@@ -69,7 +70,7 @@ public sealed class RemedyCommandTests(Anvil anvil) : IClassFixture<Anvil>
         await _rollup.SendAsync(_rollup.SubmitProof(1, _rollup.Tip, null, await _rollup.ProofAsync(1)));
         Assert.Null(await onPublic.CheckUnvetoedAsync(Cancel));
 
-        await _rollup.SendAsync(ProofCalls.Veto(1), key: await _governing.FundAsync(_rollup.ProverKeys[2]));
+        await _rollup.SendAsync(ByName.Rollup("veto", 1), key: await _governing.FundAsync(_rollup.ProverKeys[2]));
         Assert.Contains("has vetoed", $"{await onPublic.CheckUnvetoedAsync(Cancel)}", StringComparison.Ordinal);
         Assert.Null(await local.CheckUnvetoedAsync(Cancel));
     }
@@ -99,7 +100,7 @@ public sealed class RemedyCommandTests(Anvil anvil) : IClassFixture<Anvil>
         await WaitAsync(_rollup.Parameters.EpochSlots * _rollup.Parameters.SlotDuration);
         await _rollup.SetUpAsync();
         await WaitAsync(_rollup.Parameters.ExitDelay);
-        await _rollup.SendAsync(RollupCalls.WithdrawStake(Validator));
+        await _rollup.SendAsync(RollupAbi.WithdrawStake(Validator));
         await _rollup.RegisterAsync(TestRollup.Key("the first seat"));
         L1Sender payer = new(
             anvil.Client, Signer(Anvil.RichKey), Anvil.ChainId, TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(10),
@@ -119,12 +120,12 @@ public sealed class RemedyCommandTests(Anvil anvil) : IClassFixture<Anvil>
         await StartAsync(Council);
         await _rollup.ProposeInAsync(0);
         await _rollup.SendAsync(_rollup.SubmitProof(1, _rollup.Tip, null, await _rollup.ProofAsync(1)));
-        await _rollup.SendAsync(RollupCalls.RequestExit(Validator));
+        await _rollup.SendAsync(RollupAbi.RequestExit(Validator));
         await _rollup.SetUpAtAsync(4);
         ValidatorDuties before = await ReadAsync(null);
         Assert.True(before.MustSign, "It is out of the set, and still has seats.");
 
-        await _rollup.SendAsync(ProofCalls.Veto(1), key: await _governing.FundAsync(_rollup.ProverKeys[2]));
+        await _rollup.SendAsync(ByName.Rollup("veto", 1), key: await _governing.FundAsync(_rollup.ProverKeys[2]));
         await new GovernTerminal(_rollup, await _governing.FundAsync(CouncilKey))
             .JsonAsync("council upgrade --chain-id 4242 --proof-window 13");
         Assert.True(await _rollup.NumberAsync("exitDelay") > _rollup.Parameters.ExitDelay);
@@ -141,7 +142,7 @@ public sealed class RemedyCommandTests(Anvil anvil) : IClassFixture<Anvil>
     {
         await StartAsync(Council);
         await _rollup.RegisterAsync(TestRollup.Key("the successor"));
-        await _rollup.SendAsync(RollupCalls.RequestExit(Validator));
+        await _rollup.SendAsync(RollupAbi.RequestExit(Validator));
         await _rollup.SetUpAtAsync(4);
         ValidatorDuties before = await ReadAsync(null);
 

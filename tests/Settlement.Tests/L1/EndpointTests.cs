@@ -1,6 +1,6 @@
 using System.Diagnostics;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Settlement.Tests.Support;
 
@@ -143,7 +143,7 @@ public sealed class EndpointTests(Anvil anvil) : IAsyncLifetime
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil);
         await rollup.GoToSlotAsync(1);
-        L1Call call = new(rollup.Address, RollupCalls.PostBlobs(), Anvil.Rich, default, Sidecars.One.VersionedHashes);
+        L1Call call = new(rollup.Address, RollupAbi.PostBlobs, Anvil.Rich, default, Sidecars.One.VersionedHashes);
         _first.DropsBlobHashes = true;
 
         Assert.IsType<CallOutcome.Returned>(await _client.CallAsync(call, BlockTag.Latest, Cancel));

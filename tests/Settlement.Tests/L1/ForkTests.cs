@@ -204,6 +204,7 @@ public sealed class ForkTests : IDisposable
 
         public Task<JsonElement> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
-            Task.FromException<JsonElement>(new L1Exception(new L1Failure.Refused(Endpoint, method, -32000, "transaction indexing is in progress", default)));
+            Task.FromException<JsonElement>(new L1Exception(
+                new L1Failure.Refused(Endpoint, method, -32000, "transaction indexing is in progress", default)));
     }
 }

@@ -85,8 +85,8 @@ public sealed class SharedL1ClientTests
 
         internal L1Failure? Failure { get; set; }
 
-        public async Task<JsonElement> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken =
-            default)
+        public async Task<JsonElement> CallAsync(
+            string method, JsonArray parameters, CancellationToken cancellationToken = default)
         {
             Asked++;
             await (Gate?.Task ?? Task.CompletedTask);

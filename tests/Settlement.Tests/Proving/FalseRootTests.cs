@@ -1,5 +1,6 @@
 using Cloud.Bridge.Withdrawals;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -69,7 +70,7 @@ public sealed class FalseRootTests(Anvil anvil) : IClassFixture<Anvil>, IDisposa
 
         // The same prover counts once, though it both signs and approves.
         Hash256 statement = new((await Rollup.QueryAsync("proofStatement", 2)).Span);
-        Bytes approval = Settlement.Proving.ProofCalls.Approve(statement);
+        Bytes approval = AttestedVerifierAbi.Approve(statement);
         Assert.True((await anvil.SendAsync(Rollup.ProverKeys[0], Rollup.Parameters.Verifier, approval)).Succeeded);
         Assert.Equal("ProofRefused", (await Rollup.RevertAsync(Rollup.SubmitProof(2, Rollup.Tip, null, proof))).Name);
         await AssertNothingIsProvableAsync();

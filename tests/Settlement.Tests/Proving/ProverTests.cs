@@ -1,3 +1,5 @@
+using Cloud.Harness;
+using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
@@ -71,7 +73,7 @@ public sealed class ProverTests(Anvil anvil) : IClassFixture<Anvil>
             [(false, 1UL, false), (false, 1UL, false), (true, 0UL, true)],
             roster.All.Select(static one => (one.IsSecond, one.Endorsed, one.BehindSince is not null)));
 
-        Bytes approval = ProofCalls.Approve(waiting.Statement!.Hash);
+        Bytes approval = AttestedVerifierAbi.Approve(waiting.Statement!.Hash);
         await anvil.SendAsync(TestRollup.Key("prover 2"), provers.Verifier, approval);
         Assert.IsType<SenderOutcome.Mined>((await StepAsync(first)).Submitted);
     }
@@ -136,7 +138,8 @@ public sealed class ProverTests(Anvil anvil) : IClassFixture<Anvil>
     {
         using ProvingScene scene = await StartAsync(anvil);
         await scene.PostEpochAsync();
-        Bytes approval = ProofCalls.Approve(new Hash256((await scene.Rollup.QueryAsync("proofStatement", 1)).Span));
+        Bytes approval =
+            AttestedVerifierAbi.Approve(new Hash256((await scene.Rollup.QueryAsync("proofStatement", 1)).Span));
         await scene.ProveBlindlyAsync();
         foreach (byte[] key in scene.Rollup.ProverKeys)
         {
@@ -183,7 +186,7 @@ public sealed class ProverTests(Anvil anvil) : IClassFixture<Anvil>
         Assert.Equal((null, 0), (idle.Statement, idle.Sent.Length));
 
         Address verifier = await DeployVerifierAsync(anvil, threshold: 2, 0, 3);
-        await Governed.ChangeAsync(scene.Rollup, RollupCalls.Query("setVerifier", verifier));
+        await Governed.ChangeAsync(scene.Rollup, ByName.Rollup("setVerifier", verifier));
         await scene.Rollup.SetUpAsync();
         scene.Rollup.Records.RemoveAt(1);
         scene.Chain.Reset(genesis);

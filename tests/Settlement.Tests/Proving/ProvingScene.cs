@@ -375,7 +375,7 @@ internal sealed class ProvingScene : IDisposable
     public async Task<bool> IsBlockedAsync(ulong number, Address? verifier = null)
     {
         AbiTuple arguments = new AbiTuple().Add(await DropStatementAsync(number)).AddBytes([]);
-        L1Call call = new(verifier ?? Rollup.Parameters.Verifier, ProofCalls.OfVerifier("isBlocking", arguments));
+        L1Call call = new(verifier ?? Rollup.Parameters.Verifier, ByName.Verifier("isBlocking", arguments));
         return (await L1.CallAsync(call)).Span[^1] == 1;
     }
 

@@ -1,4 +1,6 @@
+using Cloud.Harness;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
@@ -67,7 +69,8 @@ public sealed class StandbyTests(Anvil anvil) : IClassFixture<Anvil>
         await StepAsync(former);
 
         await anvil.GoToAsync(DueAt(scene));
-        Bytes approval = ProofCalls.Approve(new Hash256((await scene.Rollup.QueryAsync("proofStatement", 1)).Span));
+        Bytes approval =
+            AttestedVerifierAbi.Approve(new Hash256((await scene.Rollup.QueryAsync("proofStatement", 1)).Span));
         await anvil.SendAsync(TestRollup.Key("prover 3"), scene.Rollup.Parameters.Standby, approval);
         await scene.Rollup.SendAsync(scene.Rollup.SubmitProof(1, scene.Rollup.Tip, null, []));
         Assert.Equal([ProverAction.Veto], Mined(await StepAsync(former)));
@@ -122,7 +125,7 @@ public sealed class StandbyTests(Anvil anvil) : IClassFixture<Anvil>
         using ProvingScene scene = await StartAsync(anvil, version);
         TestRollup rollup = scene.Rollup;
         Address verifier = await DeployVerifierAsync(anvil, threshold: 2, 0, 1, 2);
-        List<Func<Task>> changes = [await Governed.PrepareAsync(rollup, RollupCalls.Query("setVerifier", verifier))];
+        List<Func<Task>> changes = [await Governed.PrepareAsync(rollup, ByName.Rollup("setVerifier", verifier))];
         if (version == 3)
         {
             changes.Insert(0, await Governed.PrepareAsync(rollup, await DeployUpgradeAsync(rollup)));
@@ -167,7 +170,7 @@ public sealed class StandbyTests(Anvil anvil) : IClassFixture<Anvil>
         }
 
         return new AbiTuple().Add(contracts.Addresses[RollupPart.Core])
-            .AddBytes(RollupCalls.Query("growRing", rollup.Parameters.RingSize).Span)
+            .AddBytes(ByName.Rollup("growRing", rollup.Parameters.RingSize).Span)
             .EncodeCall(ContractArtifact.Rollup.Selector("upgradeCore").Span);
     }
 

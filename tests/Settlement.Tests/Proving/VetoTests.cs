@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 using System.Text.Json.Nodes;
 using Cloud.Bridge.Withdrawals;
 using Cloud.Deployment.Genesis;
+using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
-using Cloud.L1.Contracts;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
@@ -129,7 +129,7 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
         Assert.Empty(await scene.Reader.ReadVetoesAsync(Cancel));
 
         await scene.WaitAsync(1);
-        await scene.Rollup.SendAsync(ProofCalls.Veto(1), key: scene.Rollup.ProverKeys[2]);
+        await scene.Rollup.SendAsync(ByName.Rollup("veto", 1), key: scene.Rollup.ProverKeys[2]);
         await StepAsync(scene.Open(2));
         await AssertVetoAsync(scene, from: 1);
     }
@@ -195,7 +195,7 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
             await scene.ProveBlindlyAsync();
         }
 
-        await scene.Rollup.SendAsync(ProofCalls.Veto(vetoed), key: scene.Rollup.ProverKeys[2]);
+        await scene.Rollup.SendAsync(ByName.Rollup("veto", vetoed), key: scene.Rollup.ProverKeys[2]);
         Address portal = scene.Rollup.Contracts.Addresses[RollupPart.Portal];
         OutputProposer keeper = new(scene.SenderOf("prover 3"), in portal);
         Follower follower = scene.Open(3).Follower;
@@ -207,7 +207,7 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
         await keeper.TickAsync(follower.View, Cancel);
         if (vetoed == 1)
         {
-            await scene.Rollup.SendAsync(RollupCalls.Query("liftVeto"), key: scene.Rollup.ProverKeys[2]);
+            await scene.Rollup.SendAsync(ByName.Rollup("liftVeto"), key: scene.Rollup.ProverKeys[2]);
             await scene.WaitAsync(600);
             await follower.StepAsync(Cancel);
             await keeper.TickAsync(follower, Cancel);

@@ -15,8 +15,8 @@ internal sealed class CrashingRpc(IJsonRpc inner, KillSwitch kill) : IJsonRpc
         string method, IEnumerable<JsonArray> calls, CancellationToken cancellationToken = default) =>
         inner.TellOthersAsync(method, calls, cancellationToken);
 
-    public async Task<JsonElement> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken =
-        default)
+    public async Task<JsonElement> CallAsync(
+        string method, JsonArray parameters, CancellationToken cancellationToken = default)
     {
         if (method != "eth_sendRawTransaction")
         {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.L1.Bindings;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -108,7 +109,7 @@ public sealed class PartsTests
         ImmutableArray<Hash256> ahead = Sidecars.Three.VersionedHashes;
         Hash256 all = CheckpointRecord.HashOfBlobs([.. own, .. ahead]);
         byte[] call = RollupCalls.ProposeWith(default, default, new byte[100], 0, new byte[41], [ahead]).ToArray();
-        byte[] wrapped = RollupCalls.Multicall([new byte[7], call]).ToArray();
+        byte[] wrapped = RollupAbi.Multicall([new byte[7], call]).ToArray();
         foreach (byte[] input in (byte[][])[call, wrapped, [1, 2, 3, .. call]])
         {
             Assert.Equal(ahead.AsEnumerable(), PostedBlobs.AheadOf(new L1TransactionData(default, input, own), all)!.Value);

@@ -40,6 +40,7 @@ public sealed class ExpiredReceiptTests
 
         public Task<JsonElement> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
-            Task.FromException<JsonElement>(new L1Exception(new L1Failure.Refused(Endpoint, method, L1Failure.Refused.PrunedHistory, "pruned history", default)));
+            Task.FromException<JsonElement>(new L1Exception(
+                new L1Failure.Refused(Endpoint, method, L1Failure.Refused.PrunedHistory, "pruned history", default)));
     }
 }

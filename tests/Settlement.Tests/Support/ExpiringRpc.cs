@@ -42,7 +42,8 @@ internal sealed class ExpiringRpc(IJsonRpc inner) : IJsonRpc
         };
         return height is not null
             && ulong.Parse(height.ToString().AsSpan(2), NumberStyles.HexNumber, CultureInfo.InvariantCulture) < Oldest
-            ? throw new L1Exception(new L1Failure.Refused(Endpoint, method, L1Failure.Refused.PrunedHistory, "pruned history", default))
+            ? throw new L1Exception(
+                new L1Failure.Refused(Endpoint, method, L1Failure.Refused.PrunedHistory, "pruned history", default))
             : await call;
     }
 }

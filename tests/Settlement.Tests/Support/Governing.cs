@@ -51,7 +51,8 @@ internal sealed class Governing(TestRollup rollup, GovernanceCalls calls)
     /// <summary>What a call reverts with, in the owner's name by default; null if it succeeds.</summary>
     public async Task<string?> ErrorAsync(L1Call call, Address? from = null) =>
         await Anvil.Client.CallAsync(
-            call with { From = from ?? Anvil.Rich }, BlockTag.Latest, TestContext.Current.CancellationToken) is CallOutcome.Reverted { Data: var data }
+            call with { From = from ?? Anvil.Rich }, BlockTag.Latest, TestContext.Current.CancellationToken)
+            is CallOutcome.Reverted { Data: var data }
             ? (ContractArtifact.Governor.Explain(data) ?? ContractArtifact.Rollup.Explain(data))?.Name ?? $"{data}"
             : null;
 

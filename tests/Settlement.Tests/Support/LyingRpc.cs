@@ -18,8 +18,8 @@ internal sealed class LyingRpc(IJsonRpc inner) : IJsonRpc
     /// <summary>Whether it has the state of no block but the newest.</summary>
     public bool LacksOldState { get; init; }
 
-    public async Task<JsonElement> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken =
-        default)
+    public async Task<JsonElement> CallAsync(
+        string method, JsonArray parameters, CancellationToken cancellationToken = default)
     {
         if (method == Refused || (LacksOldState && method == "eth_call" && $"{parameters[1]}" != "latest"))
         {

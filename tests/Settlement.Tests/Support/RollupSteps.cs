@@ -1,5 +1,7 @@
 using Cloud.Deployment.Governance;
+using Cloud.Harness;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -73,18 +75,18 @@ internal static class RollupSteps
     /// <summary>Ends a chain whose end is due, after the notice that its version needs.</summary>
     public static async Task CloseAsync(this TestRollup rollup)
     {
-        if (await rollup.ErrorOfAsync(RollupCalls.Close()) == "NotAnnounced")
+        if (await rollup.ErrorOfAsync(RollupAbi.Close) == "NotAnnounced")
         {
             await rollup.GiveNoticeAsync();
         }
 
-        await rollup.SendAsync(RollupCalls.Close());
+        await rollup.SendAsync(RollupAbi.Close);
     }
 
     /// <summary>Announces the end of the chain, and lets the time and the blocks of its notice pass.</summary>
     public static async Task GiveNoticeAsync(this TestRollup rollup)
     {
-        await rollup.SendAsync(RollupCalls.AnnounceClose());
+        await rollup.SendAsync(RollupAbi.AnnounceClose);
         await rollup.Anvil.AskAsync("anvil_mine", rollup.Parameters.ProvingTime / 12, 0);
         await rollup.Anvil.WaitAsync(2 * rollup.Parameters.ProvingTime);
     }
@@ -107,7 +109,7 @@ internal static class RollupSteps
         rollup.SubmitProof(rollup.TipNumber, rollup.Tip, null, await rollup.ProofAsync(rollup.TipNumber)));
 
     public static async Task VetoAsync(this TestRollup rollup, int prover, ulong number) => await rollup.SendAsync(
-        RollupCalls.Query("veto", number), key: await rollup.Anvil.FundAsync(rollup.ProverKeys[prover]));
+        ByName.Rollup("veto", number), key: await rollup.Anvil.FundAsync(rollup.ProverKeys[prover]));
 
     /// <summary>The calldata by which a stranger posts a header with its lock, in the usual blob.</summary>
     public static Bytes PostLocked(this TestRollup rollup, CheckpointHeader header) => rollup.ProposeWith(

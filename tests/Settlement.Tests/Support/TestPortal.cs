@@ -1,4 +1,5 @@
 using Cloud.Bridge.Withdrawals;
+using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -116,7 +117,7 @@ internal sealed class TestPortal(TestRollup rollup, Address address)
     /// <summary>A word of what a view answers.</summary>
     public async Task<UInt256> ReadAsync(string function, AbiTuple? arguments = null, int word = 0) =>
         UInt256.FromBigEndian(
-            (await Anvil.CallAsync(new L1Call(address, PortalCalls.Query(function, arguments)))).Span
+            (await Anvil.CallAsync(new L1Call(address, ByName.Portal(function, arguments)))).Span
                 .Slice(word * 32, 32));
 
     public async Task<L1Receipt> SendAsync(Bytes data, UInt256 value = default)

@@ -1,4 +1,6 @@
+using Cloud.Harness;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -176,7 +178,7 @@ public sealed class TestRollup
 
     public async Task<L1Receipt> SetUpAsync()
     {
-        L1Receipt receipt = await SendAsync(RollupCalls.SetUpEpoch());
+        L1Receipt receipt = await SendAsync(RollupAbi.SetUpEpoch);
         foreach (RollupEvent.CommitteeDrawn drawn in receipt.Logs.Select(RollupEvent.Read).OfType<RollupEvent.CommitteeDrawn>())
         {
             _committees[drawn.Epoch] = Assert.IsType<CommitteeResult.Formed>(Committee.Of(drawn.Epoch, drawn.Members, drawn.Seed)).Committee;
@@ -221,7 +223,8 @@ public sealed class TestRollup
 
     public async Task<RollupTips> TipsAsync() => RollupTips.Read(await QueryAsync("tips"))!;
 
-    public Task<Bytes> QueryAsync(string function, ulong? argument = null) => Anvil.CallAsync(new L1Call(Address, RollupCalls.Query(function, argument)));
+    public Task<Bytes> QueryAsync(string function, ulong? argument =
+        null) => Anvil.CallAsync(new L1Call(Address, ByName.Rollup(function, argument)));
 
     public async Task<UInt256> NumberAsync(string function, ulong? argument = null) => UInt256.FromBigEndian((await QueryAsync(function, argument)).Span);
 
@@ -338,7 +341,7 @@ public sealed class TestRollup
     public async Task<ulong> RevokeAsync(ulong kept)
     {
         Records.RemoveRange((int)kept + 1, (int)(TipNumber - kept));
-        await SendAsync(Settlement.Proving.ProofCalls.Revoke(Tip));
+        await SendAsync(RollupAbi.RevokeProofs(Tip.ToAbi()));
         ulong slot = (await NumberAsync("currentSlot")).U0 + 1;
         await SetUpAtAsync(slot);
         return slot;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -85,7 +86,7 @@ public sealed class FalseEventTests(Anvil anvil)
         bool replaces = false;
         InterruptedRpc honest = new(anvil.Rpc, async (method, parameters) =>
         {
-            if (replaces && $"{parameters}".Contains($"{RollupCalls.Query("epochSlots")}", StringComparison.Ordinal))
+            if (replaces && $"{parameters}".Contains($"{ByName.Rollup("epochSlots")}", StringComparison.Ordinal))
             {
                 replaces = false;
                 await anvil.AskAsync("anvil_rollback", 1);

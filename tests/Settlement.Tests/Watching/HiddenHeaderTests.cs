@@ -101,6 +101,7 @@ public sealed class HiddenHeaderTests
                     ["input"] = "0x00",
                     ["blobVersionedHashes"] = new JsonArray($"{blob}"),
                 })
-                : throw new L1Exception(new L1Failure.Refused(Endpoint, method, L1Failure.Refused.PrunedHistory, "no", default)));
+                : throw new L1Exception(
+                    new L1Failure.Refused(Endpoint, method, L1Failure.Refused.PrunedHistory, "no", default)));
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Cloud.Duties.Alarms;
+using Cloud.Harness;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Crypto;
@@ -57,7 +58,7 @@ public sealed class HiddenSlashingTests(Anvil anvil) : IDisposable
     public async Task An_exit_a_withdrawal_and_the_slashing_of_an_earlier_registration_change_nothing()
     {
         await StartAsync(3);
-        await _rollup.SendAsync(RollupCalls.Query("requestExit", Own));
+        await _rollup.SendAsync(ByName.Rollup("requestExit", Own));
         Restart();
         Assert.Null(await ObserveAsync());
 
@@ -179,6 +180,6 @@ public sealed class HiddenSlashingTests(Anvil anvil) : IDisposable
         RegisteredValidator leaving =
             await RegisteredValidator.ReadAsync(anvil.Client, _rollup.Address, Own, Cancel);
         await anvil.GoToAsync((ulong)leaving.WithdrawableAt!.Value.ToUnixTimeSeconds());
-        await _rollup.SendAsync(RollupCalls.Query("withdrawStake", Own));
+        await _rollup.SendAsync(ByName.Rollup("withdrawStake", Own));
     }
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -282,7 +283,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
         await anvil.AskAsync("anvil_mine", 40, 0);
 
         // The events are true and the contract's hash is changed, which is the same difference.
-        L1Call query = new(rollup.Address, RollupCalls.Query(view, view == "inHashOf" ? 1UL : 0UL));
+        L1Call query = new(rollup.Address, ByName.Rollup(view, view == "inHashOf" ? 1UL : 0UL));
         string hash = (await anvil.AskAsync("eth_call", Json.Of(query), "latest")).GetString()!;
         LyingRpc liar = new(anvil.Rpc)
         {

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Execution.Verification;
+using Cloud.L1.Bindings;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -186,7 +187,7 @@ public sealed class StoredWatcherTests : IAsyncLifetime
 
         ulong late = (_rollup.Parameters.ProofWindow + 2UL) * _rollup.Parameters.EpochSlots;
         await _rollup.GoToSlotAsync(late);
-        await _rollup.SendAsync(RollupCalls.Prune());
+        await _rollup.SendAsync(RollupAbi.Prune);
         await _rollup.SetUpAsync();
         _rollup.Records.RemoveAt(1);
         _chain.Reset(mark);
