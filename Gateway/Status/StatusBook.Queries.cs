@@ -88,6 +88,15 @@ internal sealed partial class StatusBook
         }
     }
 
+    /// <inheritdoc cref="TransactionProofs.FindSignedBlock"/>
+    public SignedBlockDocument? SignedBlock()
+    {
+        using (Enter())
+        {
+            return _proofs.FindSignedBlock();
+        }
+    }
+
     /// <inheritdoc cref="TransactionProofs.FindCommit"/>
     public TransactionProof? CommitProof(in Hash256 hash, out bool isKnown)
     {

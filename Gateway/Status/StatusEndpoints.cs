@@ -69,6 +69,8 @@ internal sealed class StatusEndpoints(
         Get(application, "overview", OverviewAsync);
         GetAtOnce(application, "network", _ => Answer(network.Document));
         GetAtOnce(application, "tips", _ => Answer(StatusBook.TipsOf(node.View)));
+        Get(application, "tips/proof", _ => (object?)book.SignedBlock()
+            ?? Problems.NoProof("This gateway has the certificate of no block near the attested tip."));
         Get(application, "slots", context => Numbered(context, book.Slots));
         Get(application, "slots/{slot}", SlotAnswer);
         Get(application, "slots/{slot}/chunks/{chunk}", context => ChunkAnswer(context, book.Chunk));

@@ -26,6 +26,33 @@ internal sealed class TransactionProofs(
     /// <summary>The value of <c>?rung=</c> for a commit. It is no status.</summary>
     public const string Committed = "committed";
 
+    /// <summary>A tip that a lock or L1 has moved can lack its certificate, so blocks below it count too.</summary>
+    private const ulong BlocksBelowTip = 8;
+
+    /// <summary>The newest block whose whole chunk has a certificate here; null for none near the tip.</summary>
+    public SignedBlockDocument? FindSignedBlock()
+    {
+        ReplicaView view = node.View;
+        ulong tip = view.Tips.Attested.Number;
+        for (ulong number = tip; number > tip - Math.Min(tip, BlocksBelowTip); number--)
+        {
+            if (slots.At(number) is { Certificate: { } certificate } chunk && view.FindBlock(number) is { } block
+                && chunk.HeaderOf(block) is var header && header.Hash == chunk.Hash
+                && committees.OfSlot(chunk.Slot) is { } committee)
+            {
+                SigningContext context = node.Genesis.Context;
+                return new(
+                    context.ChainId,
+                    context.Rollup,
+                    new(committee.Epoch, committee.Seed, committee.Members),
+                    new ChunkProposal(context, header, chunk.Signature).Encode(),
+                    certificate.Encode());
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>The proof of a status, and of all below it; null where it cannot be proven.</summary>
     /// <param name="hash">The transaction.</param>
     /// <param name="rung">The status; null for the highest that can be proven.</param>

@@ -1,7 +1,9 @@
 // What ./pack.sh makes is installed and used in an empty folder outside the checkout, as others do it.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync,
+} from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -198,15 +200,19 @@ const installVerifier = (name, source) => {
   assert.match(run(command, ['proof.json', '--committee', committee], project), /^valid: attested$/m);
   const installed = join(project, 'node_modules', 'preconf-cloud-verify');
   const { exports } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'));
-  assert.ok(existsSync(join(installed, exports['.'].types)));
+  for (const entry of Object.values(exports)) assert.ok(existsSync(join(installed, entry.types)));
+  return project;
 };
 
-test('the verifier installs as a command and as a module with types', () => {
-  installVerifier('web', join(packages, `preconf-cloud-verify-${version}.tgz`));
+test('the verifier installs as a command and as a module with types, and with viem as a client', () => {
+  const project = installVerifier('web', join(packages, `preconf-cloud-verify-${version}.tgz`));
+  symlinkSync(join(root, 'clients', 'verify', 'node_modules', 'viem'), join(project, 'node_modules', 'viem'));
+  const use = "import * as client from 'preconf-cloud-verify/viem'; console.log(client.preconfActions.name)";
+  assert.equal(run('node', ['--input-type=module', '--eval', use], project).trim(), 'preconfActions');
 });
 
 test('the verifier installs from the repository by its address', { skip: !existsSync(join(root, '.git')) && 'this is no git repository' }, () => {
   installVerifier('web-from-git', `git+file://${root.replace(/\/$/, '')}`);
   const [whole, part] = ['package.json', 'clients/verify/package.json'].map((file) => JSON.parse(readFileSync(join(root, file), 'utf8')));
-  for (const field of ['name', 'version', 'dependencies']) assert.deepEqual(whole[field], part[field], `${field} differs between the two package.json`);
+  for (const field of ['name', 'version', 'dependencies', 'peerDependencies']) assert.deepEqual(whole[field], part[field], `${field} differs between the two package.json`);
 });

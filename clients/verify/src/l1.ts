@@ -33,6 +33,11 @@ const invalidated = hashOf('CheckpointInvalidated(uint256,bytes32,uint8,address)
 const pruned = hashOf('ChainPruned(uint256,uint256)');
 const proven = hashOf('EpochProven(uint256,uint256,bytes32)');
 
+/** L1 does not answer, or has no rollup at the address. */
+export class L1Error extends Error {
+  override readonly name = 'L1Error';
+}
+
 /** Asks a rollup's contract for an epoch's committee, and for how far a checkpoint has come. */
 export async function readL1(url: string, rollup: string, epoch: number, posting: Posting | null) {
   const contract = new Contract(url, rollup);
@@ -44,6 +49,11 @@ export async function readL1(url: string, rollup: string, epoch: number, posting
     slotsPerEpoch: Number(slots),
     statusesOnL1: posting === null ? 0 : await countStatuses(contract, version, posting),
   };
+}
+
+/** The time of L1's newest block, in Unix seconds. */
+export async function readTime(url: string): Promise<bigint> {
+  return BigInt((await new Contract(url, '').ask<Block>('eth_getBlockByNumber', 'latest', false)).timestamp);
 }
 
 /** Whether L1 is any other than a development chain. */
@@ -107,7 +117,7 @@ class Contract {
     const data = hashOf(signature).slice(0, 10) + (argument === undefined ? '' : digits(argument));
     const [first, ...rest] = wordsOf(await this.ask<string>('eth_call', { to: this.address, data }, 'latest'));
     if (first === undefined) {
-      throw new Error(`L1 has no rollup at ${this.address}`);
+      throw new L1Error(`L1 has no rollup at ${this.address}`);
     }
     return [first, ...rest];
   }
@@ -120,7 +130,7 @@ class Contract {
       .then((response) => response.json() as Promise<{ result?: T; error?: { message?: string } } | null>)
       .catch(() => null);
     if (answer?.result === undefined) {
-      throw new Error(`L1 does not answer ${method}: ${answer?.error?.message ?? 'check its URL'}`);
+      throw new L1Error(`L1 does not answer ${method}: ${answer?.error?.message ?? 'check its URL'}`);
     }
     return answer.result;
   }

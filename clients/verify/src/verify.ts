@@ -3,6 +3,7 @@ import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { keccak_256 } from '@noble/hashes/sha3.js';
 import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from '@noble/hashes/utils.js';
 import { isPublic, readL1 } from './l1.js';
+import { follow } from './trie-proof.js';
 import { bytes, decode, encodeList, fields, integer, number, type Item } from './rlp.js';
 
 export const format = 'preconf-proof/1';
@@ -182,6 +183,23 @@ export async function verifyOnL1(document: unknown, url: string, trust: Trust = 
   return verify(document, { ...trust, ...read, ...(named === null || named === committee ? {} : { committee: named }) });
 }
 
+/** What a quorum has signed of a block. */
+export interface SignedBlock {
+  number: bigint;
+  hash: string;
+  stateRoot: string;
+  /** In Unix seconds. */
+  timestamp: bigint;
+}
+
+/** Checks what `/api/v1/tips/proof` gives. Throws unless a quorum of the trusted committee has attested the block. */
+export function verifyBlock(document: unknown, trust: Required<Pick<Trust, 'rollup' | 'committee' | 'slotsPerEpoch'>>) {
+  const root = object(document, 'document');
+  const committee = committeeOf(object(root['committee'], 'committee'));
+  const chainId = BigInt(natural(root['chainId'], 'chainId'));
+  return new Walk(chainId, trust.rollup.toLowerCase(), '', committee, trust).block(root);
+}
+
 /** One proof on its way up the ladder. */
 class Walk {
   /** The transaction as it was signed; null where only its hash is shown. */
@@ -209,6 +227,15 @@ class Walk {
       case 'checkpointed': return this.#checkpointed(rung);
       default: return this.#anchored(status, rung);
     }
+  }
+
+  /** The block of a chunk that a quorum has attested. */
+  block(document: Record<string, unknown>): SignedBlock {
+    const { chunk, field, header } = this.#chunkIn(document);
+    this.#chunk = chunk;
+    this.#attested(document);
+    const [hash, stateRoot] = [toHex(keccak_256(field[5]!.raw)), toHex(bytes(header[3], 32))];
+    return { number: chunk.block, hash, stateRoot, timestamp: number(header[11]) };
   }
 
   /** A quorum has a batch with the transaction on disk. That says nothing of whether it is valid. */
@@ -285,11 +312,16 @@ class Walk {
     return `${producer} signed flashblock ${index} of chunk ${chunk} in slot ${slot}, block ${block}, with the transaction`;
   }
 
-  #proposed(rung: Record<string, unknown>, isSigned = true): string {
+  #chunkIn(rung: Record<string, unknown>) {
     const [payload, signature] = this.#message(rung['chunk'], 'chunk', kinds.ChunkProposal, 2, 3);
     const field = fields(payload, 7);
     const header = fields(field[5]);
     const chunk: Chunk = { slot: number(field[0]), producer: address(field[1]), index: number(field[2]), hash: toHex(keccak_256(payload!.raw)), block: number(header[8]) };
+    return { chunk, field, header, signature };
+  }
+
+  #proposed(rung: Record<string, unknown>, isSigned = true): string {
+    const { chunk, field, header, signature } = this.#chunkIn(rung);
     if (isSigned) {
       const values = [word(chunk.slot), word(chunk.index), fromHex(chunk.hash)];
       this.#producer('ChunkProposal', values, bytes(signature, 65), chunk.producer, chunk.slot);
@@ -307,7 +339,7 @@ class Walk {
     let outcome = '';
     if (receipt.length > 0 || nodes.length > 0) {
       const value = follow(bytes(header[5], 32), integer(BigInt(place)), nodes);
-      if (value === null || toHex(value) !== toHex(receipt)) {
+      if (!value?.length || toHex(value) !== toHex(receipt)) {
         throw new Fault('receipt-not-proven', "the receipt is not the one that the block's receipts root commits to");
       }
       this.receipt = receiptOf(receipt);
@@ -347,7 +379,7 @@ class Walk {
     const place = natural(rung['transactionIndex'], 'transactionIndex');
     const nodes = array(rung['transactionNodes'], 'transactionNodes', 64).map((node) => byteString(node, 'transactionNodes'));
     const value = follow(bytes(header[4], 32), integer(BigInt(place)), nodes);
-    if (value === null || toHex(keccak_256(value)) !== this.transaction) {
+    if (!value?.length || toHex(keccak_256(value)) !== this.transaction) {
       throw new Fault('transaction-missing', `the block does not hold the transaction at place ${place}`);
     }
     this.raw = value;
@@ -623,54 +655,6 @@ function recover(digest: Uint8Array, signature: Uint8Array): string | null {
     return toHex(keccak_256(parsed.addRecoveryBit(parity).recoverPublicKey(digest).toBytes(false).subarray(1)).subarray(12));
   } catch {
     return null;
-  }
-}
-
-/** The value at a key of a Merkle-Patricia trie, by the nodes from the root down; null where they do not show it. */
-function follow(root: Uint8Array, key: Uint8Array, nodes: readonly Uint8Array[]): Uint8Array | null {
-  const nibbles = [...key].flatMap((byte) => [byte >> 4, byte & 15]);
-  let expected = root;
-  let inline: Item | null = null;
-  let [depth, used] = [0, 0];
-  for (;;) {
-    let node: Item;
-    if (inline !== null) {
-      node = inline;
-    } else {
-      const encoded: Uint8Array | undefined = nodes[used++];
-      if (encoded === undefined || toHex(keccak_256(encoded)) !== toHex(expected)) {
-        return null;
-      }
-      node = decode(encoded);
-    }
-    const items: Item[] = fields(node, 2, 17);
-    let next: Item | undefined;
-    if (items.length === 17) {
-      if (depth === nibbles.length) {
-        return used === nodes.length ? bytes(items[16]) : null;
-      }
-      next = items[nibbles[depth++]!];
-    } else {
-      const path = bytes(items[0]);
-      const flag = (path[0] ?? 0xff) >> 4;
-      const part = [...path].flatMap((byte) => [byte >> 4, byte & 15]).slice(flag & 1 ? 1 : 2);
-      if (flag > 3 || part.some((nibble, index) => nibble !== nibbles[depth + index])) {
-        return null;
-      }
-      depth += part.length;
-      if (flag >= 2) {
-        return depth === nibbles.length && used === nodes.length ? bytes(items[1]) : null;
-      }
-      next = items[1];
-    }
-    if (next?.list !== undefined) {
-      inline = next;
-    } else if (next?.bytes?.length === 32) {
-      inline = null;
-      expected = next.bytes;
-    } else {
-      return null;
-    }
   }
 }
 

@@ -1,0 +1,42 @@
+import type { Hash, Status, TransactionStatus } from './types.js';
+
+/** The gateway does not answer, or refuses. */
+export class GatewayError extends Error {
+  override readonly name = 'GatewayError';
+}
+
+/** The gateway has said something that L1 or the committee's signatures do not show. */
+export class VerificationError extends Error {
+  override readonly name = 'VerificationError';
+}
+
+export class DroppedError extends Error {
+  override readonly name = 'DroppedError';
+
+  constructor(readonly transaction: TransactionStatus) {
+    super(`The transaction ${transaction.hash} was dropped: ${transaction.dropped}`);
+  }
+}
+
+/** The transaction may still reach the status, so do not send the payment again under another nonce. */
+export class StatusTimeoutError extends Error {
+  override readonly name = 'StatusTimeoutError';
+
+  /** `transaction` is the last that was heard of it. `cause` is the last failure, if the last read has failed. */
+  constructor(hash: Hash, wanted: Status, readonly transaction: TransactionStatus | null, cause: unknown) {
+    const why = cause instanceof Error ? cause.message
+      : transaction?.broken.filter((promise) => !promise.hasRecovered).at(-1)?.reason.message ?? '';
+    const status = transaction?.status ?? 'unknown';
+    super(`The wait until ${hash} is ${wanted} has timed out, and it is ${status}. ${why}`.trim(), { cause });
+  }
+}
+
+/** The transport has no proof for such a request. */
+export class UncheckedReadError extends Error {
+  override readonly name = 'UncheckedReadError';
+
+  constructor(readonly method: string) {
+    super(`${method} cannot be checked with these parameters. Only balances, nonces, code and storage of the newest `
+      + 'attested block can. Give the option onUnchecked to trust the gateway for the rest.');
+  }
+}

@@ -1,0 +1,65 @@
+import type { Gateway } from './gateway.js';
+import type { BrokenPromise, Hash, Status, TransactionStatus } from './types.js';
+
+export const statuses: readonly Status[] = [
+  'pending', 'stored', 'ordered', 'preconfirmed', 'proposed', 'attested', 'committed', 'locked', 'checkpointed',
+  'proven', 'finalized',
+];
+
+export interface WatchTransactionParameters {
+  hash: Hash;
+  onChange: (transaction: TransactionStatus) => void;
+  /** Told of each read that fails. The watch goes on. */
+  onError?: (error: Error) => void;
+}
+
+interface TransactionDocument {
+  state: Status | 'dropped';
+  position: { block: { number: number } | null } | null;
+  committed?: object;
+  dropped: { reason: string } | null;
+  broken: Omit<BrokenPromise, 'hasRecovered'>[];
+}
+
+/** Whether a status is another one or above it. */
+export function includes(status: Status | 'dropped', wanted: Status): boolean {
+  return status !== 'dropped' && statuses.indexOf(status) >= statuses.indexOf(wanted);
+}
+
+/** The events after which a transaction may have another status. Only the tips are sure to tell of proofs. */
+export const eventsOf = (hash: Hash): string => `types=transaction,commit,tip&transaction=${hash}`;
+
+export async function getStatus(gateway: Gateway, hash: Hash): Promise<TransactionStatus | null> {
+  const document = await gateway.find<TransactionDocument>(`transactions/${hash}`);
+  if (document === null) {
+    return null;
+  }
+  const { state, position, committed, dropped } = document;
+  const status = committed !== undefined && includes(state, 'proposed') && !includes(state, 'locked')
+    ? 'committed'
+    : state;
+  const broken = document.broken.map(({ lost, reason: { code, message }, at }) =>
+    ({ lost, reason: { code, message }, at, hasRecovered: includes(status, lost) }));
+  return {
+    hash,
+    status,
+    blockNumber: position?.block ? BigInt(position.block.number) : null,
+    dropped: dropped?.reason ?? null,
+    isBroken: broken.some((promise) => !promise.hasRecovered),
+    broken,
+  };
+}
+
+export function watchTransaction(gateway: Gateway, parameters: WatchTransactionParameters): () => void {
+  const { hash, onChange, onError } = parameters;
+  let told = '';
+  return gateway.watch(eventsOf(hash), async (signal) => {
+    const now = await getStatus(gateway, hash);
+    const seen = `${now?.status} ${now?.blockNumber} ${now?.broken.length}`;
+    if (now !== null && seen !== told && !signal.aborted) {
+      told = seen;
+      onChange(now);
+    }
+    return now?.status === 'finalized';
+  }, onError);
+}

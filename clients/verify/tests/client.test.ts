@@ -1,0 +1,93 @@
+// What a real chain does not do on request: it loses a flashblock, or replaces sealed blocks between two reads.
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { build } from 'esbuild';
+import { createClient, custom, http, pad, parseAbi, toEventSelector, toHex } from 'viem';
+import { watchEvents } from '../src/client/events.js';
+import { Gateway } from '../src/client/gateway.js';
+import { preconfActions } from '../src/client/index.js';
+import { serve } from './serve.js';
+
+const abi = parseAbi(['event Paid(uint256 value)']);
+
+/** Each block is the values of its events, and the last one is not sealed. A round is one look of the watch. */
+function watchScripted(t: TestContext, most = Infinity) {
+  let blocks: number[][] = [[], []];
+  const hashOf = (number: number) => pad(toHex(`${blocks.slice(0, number + 1).join(';')}`), { size: 64 });
+  const tipAt = (number: number) => ({ number, hash: hashOf(number) });
+  const logsOf = (number: number) => blocks[number]!.map((value, index) => ({
+    address: pad('0x01', { size: 20 }), topics: [toEventSelector(abi[0])], data: pad(toHex(value)),
+    blockNumber: toHex(number), logIndex: toHex(index), transactionHash: pad(toHex(value)),
+  }));
+  const request = ({ method, params: [first] }: { method: string; params: [string | Record<string, string>] }) => {
+    if (typeof first === 'string') {
+      return Promise.resolve({ hash: hashOf(Number(first)) });
+    }
+    const from = Number(first['fromBlock']);
+    const to = first['toBlock'] === 'pending' ? Infinity : Number(first['toBlock']);
+    const logs = [...blocks.keys()].filter((number) => number >= from && number <= to).flatMap(logsOf);
+    return logs.length > most ? Promise.reject(new Error(`${method}: too many logs`)) : Promise.resolve(logs);
+  };
+
+  let step: (signal: AbortSignal) => Promise<boolean>;
+  const gateway = {
+    get: () => Promise.resolve({ proposed: tipAt(blocks.length - 2), locked: tipAt(0), finalized: tipAt(0) }),
+    watch: (_: string, given: typeof step) => step = given,
+  };
+  let told: number[] = [];
+  watchEvents(createClient({ transport: custom({ request }, { retryCount: 0 }) }), gateway as unknown as Gateway, {
+    abi, fromBlock: 1n,
+    onLogs: (logs) => told.push(...logs.map((log) => Number(log.args.value))),
+    onRemoved: (logs) => told.push(...logs.map((log) => -Number(log.args.value))),
+  });
+  return async (...now: number[][]): Promise<number[]> => {
+    [blocks, told] = [[[], ...now], []];
+    for (let attempt = 0; !await step(t.signal).then(() => true, () => false); attempt++) {
+      assert.ok(attempt < 50);
+    }
+    return told;
+  };
+}
+
+test('an event is reported once, and removed when its flashblock or its block is lost', async (t) => {
+  const round = watchScripted(t);
+  assert.deepEqual(await round([1]), [1]);
+  assert.deepEqual(await round([1, 2], [3]), [2, 3]);
+  assert.deepEqual(await round([1, 2], []), [-3]);
+  assert.deepEqual(await round([1, 2], [4], [5], [6]), [4, 5, 6]);
+  assert.deepEqual(await round([1, 2], [7], [5], [], [8]), [-6, -4, 7, 8]);
+  assert.deepEqual(await round([1]), [-8, -5, -7, -2]);
+});
+
+test('a watch that has fallen behind reads in ranges that the gateway answers, and removes nothing', async (t) => {
+  const round = watchScripted(t, 2);
+  assert.deepEqual(await round([1]), [1]);
+  assert.deepEqual(await round([1], [2], [3], [4], [5], [6], [7]), [2, 3, 4, 5, 6, 7]);
+});
+
+test('the gateway follows from each form of the transport\'s URL', async (t) => {
+  const asked: string[] = [];
+  const url = await serve(t, (path) => void asked.push(path));
+  for (const path of ['/bakery', '/bakery/', '/bakery/rpc', '/bakery/rpc/pck_1', '/bakery/ws/pck_1/']) {
+    await createClient({ transport: http(url + path) }).extend(preconfActions()).getStatus({ hash: '0x01' });
+  }
+  assert.deepEqual(new Set(asked), new Set(['/bakery/api/v1/transactions/0x01']));
+  assert.throws(() => new Gateway(undefined), /option url/);
+});
+
+test('a wait outlasts a gateway that is away, and names that at its timeout', async (t) => {
+  const url = await serve(t, () => Promise.reject(new Error('the connection breaks')));
+  const client = createClient({ transport: http(url) }).extend(preconfActions());
+  await assert.rejects(
+    client.waitForStatus({ hash: '0x01', status: 'locked', timeout: 200 }),
+    { name: 'StatusTimeoutError', message: /gives no answer/ });
+  await assert.rejects(client.getVerifiedReceipt({ hash: '0x01' }), /options l1 and rollup/);
+  await assert.rejects(client.waitForStatus({ hash: '0x01', status: 'final' as never }), /is no status/);
+});
+
+test('the client needs nothing of Node.js', async () => {
+  const entryPoints = [fileURLToPath(new URL('../src/client/index.ts', import.meta.url))];
+  const { outputFiles } = await build({ entryPoints, bundle: true, platform: 'browser', write: false });
+  assert.match(outputFiles[0]!.text, /function preconfActions/);
+});
