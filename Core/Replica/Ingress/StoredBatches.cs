@@ -52,19 +52,14 @@ internal sealed class StoredBatches(
         : lists.OpenSlots is [var oldest, ..] ? timetable.Deadlines(oldest).Orphaned.AddTicks(1)
         : null;
 
-    /// <summary>Checks a batch or list against its producer's budgets, and adds a new batch to its debt.</summary>
-    internal BatchRefusal? Charge(Batch batch, DateTimeOffset now)
-    {
-        BatchHeader header = batch.Header;
-        bool isCharged = header.Listing is null && store.Find(header.Hash).Batch is null;
-        return order.CheckLoad(header) ?? store.CheckBudget(header, store.WasOrdered)
-            ?? (isCharged ? store.CheckMemory(batch) ?? _debts.Charge(header, now) : null);
-    }
+    /// <summary>Checks a batch against its producer's budgets, and adds a new batch to its debt.</summary>
+    internal BatchRefusal? Charge(Batch batch, DateTimeOffset now) =>
+        CheckRoom(batch) ?? (IsNewBatch(batch.Header) ? _debts.Charge(batch.Header, now) : null);
 
     /// <summary>Keeps a batch within its producer's budgets, in one turn so that two cannot pass together.</summary>
     internal BatchRefusal? Admit(Batch batch, DateTimeOffset now)
     {
-        BatchRefusal? refusal = Charge(batch, now);
+        BatchRefusal? refusal = CheckRoom(batch);
         if (refusal is null)
         {
             Keep(batch, now);
@@ -176,6 +171,12 @@ internal sealed class StoredBatches(
             Unstore(batch, new BreakReason.BatchExpired(batch.Header), now);
         }
     }
+
+    private bool IsNewBatch(BatchHeader header) => header.Listing is null && store.Find(header.Hash).Batch is null;
+
+    private BatchRefusal? CheckRoom(Batch batch) =>
+        order.CheckLoad(batch.Header) ?? store.CheckBudget(batch.Header, store.WasOrdered)
+        ?? (IsNewBatch(batch.Header) ? store.CheckMemory(batch) : null);
 
     private void RepayDebts()
     {
