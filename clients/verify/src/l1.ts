@@ -39,8 +39,10 @@ export class L1Error extends Error {
 }
 
 /** Asks a rollup's contract for an epoch's committee, and for how far a checkpoint has come. */
-export async function readL1(url: string, rollup: string, epoch: number, posting: Posting | null) {
-  const contract = new Contract(url, rollup);
+export async function readL1(
+  url: string, rollup: string, epoch: number, posting: Posting | null, signal?: AbortSignal,
+) {
+  const contract = new Contract(url, rollup, signal);
   const [version] = await contract.call('VERSION()');
   const [slots] = await contract.call('epochSlots()');
   const [committee] = await contract.call('committees(uint256)', BigInt(epoch));
@@ -69,19 +71,24 @@ async function countStatuses(contract: Contract, version: bigint, posting: Posti
   const revocations = version < 4n ? [] : (await contract.call('revocations()')).slice(2);
   const isRevoked = (to: bigint, block: bigint) =>
     revocations.some((kept, i) => i % 3 === 0 && kept < to && block <= revocations[i + 1]!);
-  let isPosted = false;
+  let [isPosted, isNear] = [false, false];
   for (let from = BigInt(posting.blockNumber); from <= head; from += page) {
     const range = { fromBlock: quantity(from), toBlock: quantity(from + page <= head ? from + page - 1n : head) };
     const filter = { address: contract.address, topics: [[posted, invalidated, pruned, proven]], ...range };
     for (const event of await contract.ask<Event[]>('eth_getLogs', filter)) {
       const [[kind, first = '0', second = '0'], block] = [event.topics, BigInt(event.blockNumber)];
       if (kind === posted && BigInt(first) === number) {
-        isPosted = second.toLowerCase() === posting.payloadHash;
+        [isPosted, isNear] = [second.toLowerCase() === posting.payloadHash, true];
       } else if (kind === pruned ? wordsOf(event.data)[0]! < number : kind === invalidated && BigInt(first) <= number) {
         isPosted = false;
       } else if (kind === proven && BigInt(second) >= number && !isRevoked(BigInt(second), block)) {
         return !isPosted ? 0 : await isFinal(contract, version, number, block) ? 3 : 2;
       }
+    }
+
+    // A false proof could otherwise send the search through all of L1.
+    if (!isNear) {
+      return 0;
     }
   }
   return isPosted ? 1 : 0;
@@ -111,7 +118,7 @@ async function isFinal(contract: Contract, version: bigint, number: bigint, prov
 }
 
 class Contract {
-  constructor(private readonly url: string, readonly address: string) {}
+  constructor(private readonly url: string, readonly address: string, private readonly signal?: AbortSignal) {}
 
   async call(signature: string, argument?: bigint): Promise<[bigint, ...bigint[]]> {
     const data = hashOf(signature).slice(0, 10) + (argument === undefined ? '' : digits(argument));
@@ -126,7 +133,8 @@ class Contract {
   async ask<T>(method: string, ...params: unknown[]): Promise<T> {
     const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method, params });
     const headers = { 'content-type': 'application/json' };
-    const answer = await fetch(this.url, { method: 'POST', headers, body, signal: AbortSignal.timeout(timeoutMs) })
+    const signal = AbortSignal.any([AbortSignal.timeout(timeoutMs), ...this.signal ? [this.signal] : []]);
+    const answer = await fetch(this.url, { method: 'POST', headers, body, signal })
       .then((response) => response.json() as Promise<{ result?: T; error?: { message?: string } } | null>)
       .catch(() => null);
     if (answer?.result === undefined) {

@@ -170,14 +170,16 @@ export function verify(document: unknown, trust: Trust = {}): Verdict {
 }
 
 /** Checks a proof on L1. Also throws if the JSON-RPC at `url` does not answer, or a public L1 lacks `trust.rollup`. */
-export async function verifyOnL1(document: unknown, url: string, trust: Trust = {}): Promise<Verdict> {
+export async function verifyOnL1(
+  document: unknown, url: string, trust: Trust = {}, signal?: AbortSignal,
+): Promise<Verdict> {
   const { rollup, committee, rungs } = verify(document);
   if (trust.rollup === undefined && trust.committee === undefined && await isPublic(url)) {
     throw new Error('anybody can deploy a rollup on a public L1: name the one that you mean with --rollup');
   }
   const epoch = committee === null ? 0 : (document as { committee: { epoch: number } }).committee.epoch;
   const anchor = rungs.find((rung) => rung.status === 'checkpointed')?.toConfirm ?? null;
-  const read = await readL1(url, rollup, epoch, anchor);
+  const read = await readL1(url, rollup, epoch, anchor, signal);
   // A given committee that differs from the proof's stays, and so fails it.
   const named = trust.committee?.toLowerCase() ?? committee;
   return verify(document, { ...trust, ...read, ...(named === null || named === committee ? {} : { committee: named }) });

@@ -83,7 +83,16 @@ test('a wait outlasts a gateway that is away, and names that at its timeout', as
     client.waitForStatus({ hash: '0x01', status: 'locked', timeout: 200 }),
     { name: 'StatusTimeoutError', message: /gives no answer/ });
   await assert.rejects(client.getVerifiedReceipt({ hash: '0x01' }), /options l1 and rollup/);
-  await assert.rejects(client.waitForStatus({ hash: '0x01', status: 'final' as never }), /is no status/);
+});
+
+test('a misspelt status is refused, and does not count as a weaker one', async () => {
+  const client = createClient({ transport: http('http://127.0.0.1:1') })
+    .extend(preconfActions({ l1: 'http://127.0.0.1:1', rollup: '0x01' }));
+  const status = 'finalised' as never;
+  await assert.rejects(client.waitForStatus({ hash: '0x01', status }), /is no status/);
+  await assert.rejects(client.getVerifiedReceipt({ hash: '0x01', status }), /is no status/);
+  const never = () => assert.fail();
+  assert.throws(() => client.watchEvents({ abi, status, onLogs: never, onRemoved: never }), /is no status/);
 });
 
 test('the client needs nothing of Node.js', async () => {

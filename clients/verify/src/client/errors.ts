@@ -10,11 +10,12 @@ export class VerificationError extends Error {
   override readonly name = 'VerificationError';
 }
 
+/** Only the gateway says so, and the transaction can still run. Send a new one only with the same nonce. */
 export class DroppedError extends Error {
   override readonly name = 'DroppedError';
 
   constructor(readonly transaction: TransactionStatus) {
-    super(`The transaction ${transaction.hash} was dropped: ${transaction.dropped}`);
+    super(`The transaction ${transaction.hash} was dropped: ${transaction.dropped}. Reuse its nonce to pay again.`);
   }
 }
 

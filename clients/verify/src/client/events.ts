@@ -1,6 +1,7 @@
 import type { Abi, Address, Client, ContractEventArgs, ContractEventName, Log } from 'viem';
 import { getBlock, getContractEvents, type GetContractEventsReturnType } from 'viem/actions';
 import type { Gateway } from './gateway.js';
+import { includes, known } from './status.js';
 import type { Hash, Status } from './types.js';
 
 type BlockStatus = Exclude<Status, 'pending' | 'stored' | 'ordered'>;
@@ -41,6 +42,9 @@ export function watchEvents<const abi extends Abi, name extends ContractEventNam
   client: Client, gateway: Gateway, parameters: WatchEventsParameters<abi, name>,
 ): () => void {
   const { status = 'preconfirmed', fromBlock, onLogs, onRemoved, onError, ...filter } = parameters;
+  if (!includes(known(status), 'preconfirmed')) {
+    throw new TypeError(`A transaction that is ${status} has not run, and so has no events.`);
+  }
 
   // Blocks up to which everything was reported, oldest first. Below `floor` nothing is wanted, or can change.
   const marks: Tip[] = [];
@@ -68,9 +72,9 @@ export function watchEvents<const abi extends Abi, name extends ContractEventNam
     const found = from > mark.number + (isOpen ? 1 : 0) ? [] : await read(from, to);
     const isRead = (log: Log): boolean => log.blockNumber! >= from && (mark === tip || log.blockNumber! <= mark.number);
     const had = reported.filter(isRead);
-    const [known, has] = [new Set(had.map(keyOf)), new Set(found.map(keyOf))];
+    const [seen, has] = [new Set(had.map(keyOf)), new Set(found.map(keyOf))];
     const removed = had.filter((log) => !has.has(keyOf(log))).reverse().map((log) => ({ ...log, removed: true }));
-    const added = found.filter((log) => !known.has(keyOf(log)));
+    const added = found.filter((log) => !seen.has(keyOf(log)));
 
     if (mark.number >= from) {
       marks.push(mark);

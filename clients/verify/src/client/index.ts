@@ -41,7 +41,7 @@ export function preconfActions({ url, l1, rollup }: PreconfOptions = {}) {
       waitForStatus: wait,
       /** The receipt as a quorum has signed it, or as a higher `status` proves it. */
       getVerifiedReceipt: (parameters: Partial<WaitParameters> & { hash: Hash }) =>
-        wait({ status: 'attested', ...parameters, verify: true }),
+        wait({ ...parameters, status: parameters.status ?? 'attested', verify: true }),
       /** Reports each change until the transaction is finalized, or the returned function is called. */
       watchTransaction: (parameters: WatchTransactionParameters) => watchTransaction(gateway, parameters),
       /** Reports a contract's events once they have a status, and those that are taken back. */

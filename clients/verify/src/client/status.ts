@@ -21,6 +21,14 @@ interface TransactionDocument {
   broken: Omit<BrokenPromise, 'hasRecovered'>[];
 }
 
+/** Callers without types can misspell a status, which must not count as a weaker one. */
+export function known<T extends Status>(status: T): T {
+  if (!statuses.includes(status)) {
+    throw new TypeError(`"${status}" is no status. These are: ${statuses.join(', ')}.`);
+  }
+  return status;
+}
+
 /** Whether a status is another one or above it. */
 export function includes(status: Status | 'dropped', wanted: Status): boolean {
   return status !== 'dropped' && statuses.indexOf(status) >= statuses.indexOf(wanted);

@@ -1,7 +1,7 @@
 import { verify, verifyOnL1, type Verdict } from '../verify.js';
 import { DroppedError, GatewayError, StatusTimeoutError, VerificationError } from './errors.js';
 import type { Gateway } from './gateway.js';
-import { eventsOf, getStatus, includes, statuses } from './status.js';
+import { eventsOf, getStatus, includes, known, statuses } from './status.js';
 import type { Anchor, Hash, Status, TransactionStatus, VerifiedReceipt } from './types.js';
 
 export interface WaitParameters {
@@ -28,39 +28,39 @@ export const waitForStatus = (gateway: Gateway, parameters: WaitParameters): Pro
   until(gateway, parameters, (transaction) => Promise.resolve(transaction));
 
 export function waitForVerified(
-  gateway: Gateway, anchor: Anchor, parameters: WaitParameters,
+  gateway: Gateway, { l1, rollup }: Anchor, parameters: WaitParameters,
 ): Promise<VerifiedReceipt> {
   // A receipt is signed with its block.
-  const wanted = includes(parameters.status, 'proposed') ? parameters.status : 'proposed';
+  const wanted = includes(known(parameters.status), 'proposed') ? parameters.status : 'proposed';
   const { hash } = parameters;
   let unconfirmedSince: number | undefined;
-  return until(gateway, { ...parameters, status: wanted }, async ({ status: claimed }) => {
-    const candidates = statuses.filter((one) => includes(one, wanted) && includes(claimed, one));
-    const found = await findProof(gateway, hash, candidates);
-    if (found === null) {
+  return until(gateway, { ...parameters, status: wanted }, async ({ status: claimed }, signal) => {
+    const proof = await findProof(gateway, hash, wanted, claimed);
+    if (proof === null) {
       return null;
     }
-    const verdict = await check(found.proof, anchor);
+    if (readWithoutTrust(proof).rollup !== rollup.toLowerCase()) {
+      throw new VerificationError(`The gateway's proof is not of the rollup ${rollup}.`);
+    }
+    const verdict = await verifyOnL1(proof, l1, { rollup }, signal);
     const fault = verdict.rungs.find((rung) => rung.fault !== null);
     if (fault?.fault === 'not-on-l1' && Date.now() - (unconfirmedSince ??= Date.now()) < l1LagMs) {
       throw new GatewayError(`The gateway says ${fault.status}, but ${fault.detail}.`);
     }
-    return receiptOf(verdict, hash, found.status);
+    return receiptOf(proof, verdict, hash, wanted);
   });
 }
 
 /** Waits until the gateway claims a status, and `finish` gives a result. It goes on while the gateway is away. */
 async function until<T>(
   gateway: Gateway, { hash, status, timeout, signal }: WaitParameters,
-  finish: (transaction: TransactionStatus) => Promise<T | null>,
+  finish: (transaction: TransactionStatus, ended: AbortSignal) => Promise<T | null>,
 ): Promise<T> {
-  if (!statuses.includes(status)) {
-    throw new TypeError(`"${status}" is no status. These are: ${statuses.join(', ')}.`);
-  }
-  const deadline = AbortSignal.timeout(timeout ?? defaultTimeoutOf(status));
+  known(status);
+  const ended = AbortSignal.any([AbortSignal.timeout(timeout ?? defaultTimeoutOf(status)), ...signal ? [signal] : []]);
   let last: TransactionStatus | null = null;
   let failure: unknown;
-  const result = await gateway.repeat(eventsOf(hash), AbortSignal.any([deadline, signal ?? deadline]), async () => {
+  const result = await gateway.repeat(eventsOf(hash), ended, async () => {
     try {
       [last, failure] = [await getStatus(gateway, hash), undefined];
       if (last?.status === 'dropped') {
@@ -70,9 +70,9 @@ async function until<T>(
       // A quorum can attest a transaction before its block is sealed.
       const holds = last !== null && includes(last.status, status)
         && (status !== 'proposed' || last.blockNumber !== null);
-      return holds ? await finish(last!) : null;
+      return holds ? await finish(last!, ended) : null;
     } catch (error) {
-      if (!(error instanceof GatewayError)) throw error;
+      if (!(error instanceof GatewayError || ended.aborted)) throw error;
       failure = error;
       return null;
     }
@@ -84,39 +84,51 @@ async function until<T>(
   throw new StatusTimeoutError(hash, status, last, failure);
 }
 
-/** The first of some statuses whose proof the gateway has. It lacks that of a status which the node has skipped. */
-async function findProof(gateway: Gateway, hash: Hash, candidates: Status[]) {
-  for (const status of candidates) {
+/** The first proof that can vouch for a status. The gateway lacks that of a status which its node has skipped. */
+async function findProof(gateway: Gateway, hash: Hash, wanted: Status, claimed: TransactionStatus['status']) {
+  for (const status of statuses.filter((one) => includes(one, wanted) && includes(claimed, one))) {
     const proof = await gateway.find<Proof>(`transactions/${hash}/proof?rung=${status}`);
+    if (proof === null) {
+      continue;
+    }
 
-    // The certificate of a flashblock has a header of its own, and does not vouch for the sealed block's receipt.
-    if (proof !== null && !(status === 'attested' && proof.rungs?.at(-1)?.header !== undefined)) {
-      return { status, proof };
+    // A proof of another status than the one asked for is a lie, which its check will name.
+    const shown = readWithoutTrust(proof).rungs.map((rung) => rung.status);
+    if (!shown.includes(status) || findVouching(proof, shown, wanted) !== undefined) {
+      return proof;
     }
   }
   return null;
 }
 
-async function check(proof: Proof, { l1, rollup }: Anchor): Promise<Verdict> {
-  let named: string;
+/**
+ * The highest of a proof's statuses that gives its receipt the wanted one. Two do not by themselves: a flashblock's
+ * certificate says nothing of the sealed block, and L1 takes a checkpoint on its proposer's word until it is refuted.
+ */
+function findVouching(proof: Proof, shown: string[], wanted: Status): Status | undefined {
+  const isAttested = shown.includes('attested')
+    && proof.rungs.every((rung) => rung.status !== 'attested' || rung.header === undefined);
+  const weak: Status[] = !isAttested ? ['attested', 'checkpointed']
+    : wanted === 'committed' || wanted === 'locked' ? ['checkpointed']
+    : [];
+  return statuses.findLast((one) => shown.includes(one) && includes(one, wanted) && !weak.includes(one));
+}
+
+function readWithoutTrust(proof: Proof): Verdict {
   try {
-    named = verify(proof).rollup;
+    return verify(proof);
   } catch (cause) {
     throw new VerificationError(`The gateway's answer is no proof: ${(cause as Error).message}`, { cause });
   }
-  if (named !== rollup.toLowerCase()) {
-    throw new VerificationError(`The gateway's proof is of the rollup ${named}, and not of ${rollup}.`);
-  }
-  return verifyOnL1(proof, l1, { rollup });
 }
 
-function receiptOf(verdict: Verdict, hash: Hash, wanted: Status): VerifiedReceipt {
-  const { transaction, isValid, succeeded, logs, sender } = verdict;
-  const status = verdict.proven as Status;
-  const fault = verdict.rungs.find((rung) => rung.fault !== null)?.detail;
-  if (!isValid || transaction !== hash.toLowerCase() || !includes(status, wanted) || succeeded === null) {
-    const shown = `it shows ${succeeded === null ? 'no receipt' : status} for ${transaction}`;
-    throw new VerificationError(`The gateway's proof that ${hash} is ${wanted} does not hold: ${fault ?? shown}.`);
+function receiptOf(proof: Proof, verdict: Verdict, hash: Hash, wanted: Status): VerifiedReceipt {
+  const { transaction, isValid, succeeded, logs, sender, rungs } = verdict;
+  const status = findVouching(proof, rungs.filter((rung) => rung.isValid).map((rung) => rung.status), wanted);
+  if (!isValid || transaction !== hash.toLowerCase() || status === undefined || succeeded === null) {
+    const fault = rungs.find((rung) => rung.fault !== null)?.detail
+      ?? `it shows ${succeeded === null ? 'no receipt' : verdict.proven} for ${transaction}`;
+    throw new VerificationError(`The gateway's proof that ${hash} is ${wanted} does not hold: ${fault}.`);
   }
   return { hash, status, succeeded, logs: logs as VerifiedReceipt['logs'], from: sender as VerifiedReceipt['from'] };
 }

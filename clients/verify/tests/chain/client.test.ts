@@ -8,6 +8,7 @@ import {
 } from 'viem';
 import { privateKeyToAccount } from 'viem/accounts';
 import { preconfActions, verified, type TransactionStatus } from '../../src/client/index.js';
+import { verifyOnL1 } from '../../src/verify.js';
 import { serve, type Call } from '../serve.js';
 
 const { PRECONF_URL: url = '', PRECONF_L1: l1 = '' } = process.env;
@@ -131,6 +132,22 @@ test('a false receipt, log, status or committee is refused, and so is the proof 
     await assert.rejects(
       preconfActions({ ...anchor, url: boaster })(client).getVerifiedReceipt({ hash: later, status: 'proven' }),
       isFalse(new RegExp(`it shows .* for ${why}`)));
+  }
+});
+
+test('a checkpoint on L1 without the signatures of a quorum gives no verified receipt', async (t) => {
+  type Rung = { status: string };
+  const { committee: _, rungs, ...rest } = await (await fetch(
+    `${url}/api/v1/transactions/${paid}/proof?rung=checkpointed`)).json() as { committee: unknown; rungs: Rung[] };
+  const proof = { ...rest, rungs: [{ ...rungs.find((rung) => rung.status === 'proposed'), ...rungs.at(-1) }] };
+  assert.equal((await verifyOnL1(proof, l1, anchor)).proven, 'checkpointed');
+
+  const gateway = await serve(t, (path) => !path.includes('/proof')
+    ? { state: 'checkpointed', position: { block: { number: 1 } }, dropped: null, broken: [] }
+    : path.endsWith('checkpointed') ? proof : undefined);
+  const { getVerifiedReceipt } = preconfActions({ ...anchor, url: gateway })(client);
+  for (const status of ['attested', 'locked', 'checkpointed'] as const) {
+    await assert.rejects(getVerifiedReceipt({ hash: paid, status, timeout: 2_000 }), { name: 'StatusTimeoutError' });
   }
 });
 
