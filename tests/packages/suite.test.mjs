@@ -62,9 +62,12 @@ test('a failed test and a program that leaves no results fail the run', (t) => {
 
 test('a failed test is shown behind a long log, and is named again at the end', (t) => {
   const { lines } = run(t, { Host: [pass, { result: 'Fail', method: 'AnyOther' }], Protocol: [pass] });
-  assert.ok(lines.includes('      Values differ'));
-  assert.deepEqual(
-    lines.slice(-3, -1), ['== 1 failed in Host.Tests; see artifacts/test-results/Host.Tests.log', '   Some.AnyOther']);
+  assert.ok(lines.slice(0, -4).includes('      Values differ'));
+  assert.deepEqual(lines.slice(-4, -1), [
+    '== 1 failed in Host.Tests; see artifacts/test-results/Host.Tests.log',
+    '    Cloud.Some.AnyOther [FAIL]',
+    '      Values differ',
+  ]);
 });
 
 test('with --require-tools only missing data may skip a test', (t) => {
