@@ -28,9 +28,11 @@ public sealed class StatusApiTests
         await chain.SealAsync();
         await StateAsync(chain, hash, "proposed");
         await CheckAllAsync(chain, hash);
+        await chain.GetAsync("/api/v1/tips/proof", HttpStatusCode.NotFound);
         await chain.CertifyAsync();
         await StateAsync(chain, hash, "attested");
         await CheckAllAsync(chain, hash);
+        _schemas.Answers("/api/v1/tips/proof", await chain.GetUntilAsync("/api/v1/tips/proof", static _ => true));
         CheckpointHeader header = await chain.ProposeCheckpointAsync();
         await chain.L1BlockAsync();
         await chain.LandAsync(header);
@@ -346,6 +348,7 @@ public sealed class StatusApiTests
         foreach (string path in _schemas.Paths.EnumerateObject().Select(path => path.Name))
         {
             if (path is "/api/v1/events" or "/api/v1/events/ws" or "/api/v1/openapi.json" or "/api/v1/search" or "/api/v1/transactions/{hash}/proof"
+                or "/api/v1/tips/proof"
                 || (transaction is null && path.Contains("{hash}", StringComparison.Ordinal))
                 || (path.Contains("{chunk}", StringComparison.Ordinal) && chain.Node.View.PendingBlocks.IsEmpty && chain.Node.View.Latest.Number == 0)
                 || (path.Contains("{block}", StringComparison.Ordinal) && chain.Node.View.PendingBlocks.IsEmpty && chain.Node.View.Latest.Number == 0)

@@ -68,7 +68,11 @@ public sealed class BatchValidatorTests
 
     [Fact]
     public void Only_what_time_can_mend_is_worth_asking_again() => Assert.Equal(
-        [BatchFault.TooFarAhead, BatchFault.ProducerBudgetExceeded, BatchFault.NotAvailable, BatchFault.NotReady], Enum.GetValues<BatchFault>().Where(fault => new BatchRefusal(fault, "").MayRetry));
+        [
+            BatchFault.TooFarAhead, BatchFault.ProducerBudgetExceeded, BatchFault.NotAvailable, BatchFault.NotReady,
+            BatchFault.Unfunded,
+        ],
+        Enum.GetValues<BatchFault>().Where(fault => new BatchRefusal(fault, "").MayRetry));
 
     [Fact]
     public void Every_account_has_one_producer_at_once_and_all_others_in_turn()
