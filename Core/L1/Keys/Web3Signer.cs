@@ -146,7 +146,12 @@ public sealed class Web3Signer
         HttpStatusCode.NotFound => new($"{Name} has no keys of Ethereum accounts: status 404. Start it with eth1, or correct its address.", false),
         HttpStatusCode.PreconditionFailed => new(
             $"{Name} refuses to sign with {address}: status 412, its slashing protection knows of another signature. Stop whatever else signs with this key, or remove the key from the settings.", false),
-        HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => new($"{Name} does not let this machine sign: status {(int)status}. Allow it there.", false),
+        HttpStatusCode.Unauthorized => new(
+            $"{Name} does not let this machine sign: status 401. Correct the user and the password in its URL.", false),
+        HttpStatusCode.Forbidden => new(
+            $"{Name} answers with status 403. Add {_server.Host} to its option --http-host-allowlist. "
+                + "If it is behind a proxy, allow this machine there.",
+            false),
         _ => new($"{Name} answered with status {(int)status}. Its log says why.", (int)status >= 500 || status == HttpStatusCode.TooManyRequests),
     };
 

@@ -61,6 +61,7 @@ public sealed class Web3SignerTests
             (_ => Reply(HttpStatusCode.NotFound, ""), "has no key for", false),
             (_ => Reply(HttpStatusCode.PreconditionFailed, ""), "slashing protection", false),
             (_ => Reply(HttpStatusCode.Unauthorized, ""), "does not let", false),
+            (_ => Reply(HttpStatusCode.Forbidden, ""), "--http-host-allowlist", false),
             (_ => Reply(HttpStatusCode.InternalServerError, ""), "500", true),
             (_ => throw new HttpRequestException("refused"), "cannot be reached", true),
             (_ => throw new OperationCanceledException(), "did not answer within 5 s", true),
