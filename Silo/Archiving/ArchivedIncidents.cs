@@ -7,10 +7,9 @@ namespace Cloud.Silo.Archiving;
 
 /// <summary>A copy of a gateway's incidents in the archive, so that a lost disk silences no broken promise.</summary>
 /// <param name="archive">The archive.</param>
-/// <param name="folder">The installation's folder of incidents there.</param>
-/// <param name="name">The gateway's own file in it, since each gateway has its own ids.</param>
+/// <param name="name">The gateway's own file there, since each gateway has its own ids.</param>
 /// <param name="pause">The longest time for which an incident is only on the gateway's disk.</param>
-internal sealed class ArchivedIncidents(NodeArchive archive, string folder, string name, TimeSpan pause) : IDutyService
+internal sealed class ArchivedIncidents(NodeArchive archive, string name, TimeSpan pause) : IDutyService
 {
     // In bytes: the records, the lengths before the last one's fields, and the hash after them.
     private const int MaxLength = StatusFolder.MaxExport + 1024;
@@ -46,23 +45,23 @@ internal sealed class ArchivedIncidents(NodeArchive archive, string folder, stri
     /// <summary>Adds what a closed folder lacks, before its first copy replaces the archive's.</summary>
     /// <exception cref="StorageException">The archive refuses, or stays away.</exception>
     internal async Task RecallAsync(
-        StatusFolder status, DateTimeOffset now, Action<string> say, CancellationToken token)
+        StatusFolder folder, DateTimeOffset now, Action<string> say, CancellationToken token)
     {
-        byte[] copy = [];
-        bool isNew = !Directory.Exists(status.Path);
+        byte[]? copy = null;
         await ArchiveCheck.PatientlyAsync(
             async () => copy = await Store
-                .WithinAsync(Patience, Time, ended => ReadAsync(isNew, ended), token).ConfigureAwait(false),
+                .WithinAsync(Patience, Time, ended => Store.ReadAsync(name, MaxLength, ended), token)
+                .ConfigureAwait(false),
             away => say($"waiting for the archive {Store.Address}: {away.Rule}"),
             token).ConfigureAwait(false);
         try
         {
-            status.Import(copy, now);
+            folder.Import(copy ?? [], now);
         }
         catch (InvalidDataException damage)
         {
-            say($"warning: the incidents in the archive's folder {folder} are not used. {damage.Message}");
-            status.Import([], now);
+            say($"warning: the archive's file {name} is not used, and will be replaced. {damage.Message}");
+            folder.Import([], now);
         }
     }
 
@@ -73,26 +72,12 @@ internal sealed class ArchivedIncidents(NodeArchive archive, string folder, stri
         return this;
     }
 
-    /// <summary>A new folder has no ids yet, so it takes the fullest copy. It may be replacing that gateway.</summary>
-    private async Task<byte[]> ReadAsync(bool isNew, CancellationToken token)
-    {
-        byte[] fullest = [];
-        foreach (string file in isNew ? await Store.ListAsync(folder, token).ConfigureAwait(false) : [name])
-        {
-            byte[]? copy = await Store.ReadAsync($"{folder}/{file}", MaxLength, token).ConfigureAwait(false);
-            fullest = copy?.Length > fullest.Length ? copy : fullest;
-        }
-
-        return fullest;
-    }
-
     /// <remarks>An archive that is known to be away has its own alarm.</remarks>
     private async Task CopyAsync(CancellationToken token)
     {
         if (!archive.IsAway && _book!.ExportIncidents(_copied) is var (content, last))
         {
-            string file = $"{folder}/{name}";
-            await Store.WithinAsync(Patience, Time, ended => Store.WriteAsync(file, content, ended), token)
+            await Store.WithinAsync(Patience, Time, ended => Store.WriteAsync(name, content, ended), token)
                 .ConfigureAwait(false);
             _copied = last;
         }

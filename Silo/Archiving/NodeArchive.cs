@@ -125,6 +125,7 @@ internal sealed class NodeArchive : ILockArchive, IBlobStore
         foreach (string name in await Store
             .WithinAsync(Patience, Time, ended => Store.ListAsync(_lockFolder, ended), token).ConfigureAwait(false))
         {
+            // A killed writer of a folder leaves its draft.
             if (name.Split('-') is [var slot, var checkpoint] && Hash256.TryParse(checkpoint, null, out _)
                 && ulong.TryParse(slot, CultureInfo.InvariantCulture, out ulong number))
             {

@@ -130,12 +130,6 @@ public sealed class StatusDocumentTests : IDisposable
             Assert.Equal(0, (await first.EndedAsync()).ExitCode);
         }
 
-        // As if another gateway had written it, which this one replaces.
-        string copy = Assert.Single(Directory.GetFiles(archive, "of-node", SearchOption.AllDirectories));
-        File.Move(copy, $"{copy}-before");
-
-        // A crash leaves half of a longer copy, which must not count as the fullest.
-        await File.WriteAllBytesAsync($"{copy}.0.draft", new byte[1 << 20], Cancel);
         Directory.Delete(Path.Combine(_folder, "data", "status"), recursive: true);
         using HostProcess next = Start(l1, "--blobs", archive);
         await next.StartedAsync();

@@ -8,9 +8,6 @@ namespace Cloud.Settlement.BlobStores;
 /// <param name="folder">The folder. Several processes may use it at once.</param>
 public sealed class FolderStore(string folder) : ArchiveStore
 {
-    // The end of the name of a file that is being written, or that a crash has left half written.
-    private const string DraftEnd = ".draft";
-
     private static readonly TimeSpan LockPoll = TimeSpan.FromMilliseconds(10);
 
     /// <inheritdoc/>
@@ -25,7 +22,7 @@ public sealed class FolderStore(string folder) : ArchiveStore
         UseAsync(name, async file =>
         {
             // Several processes may write one name at once.
-            string draft = $"{file}.{Guid.NewGuid():N}{DraftEnd}";
+            string draft = $"{file}.{Guid.NewGuid():N}";
             Create(Path.GetDirectoryName(file)!);
             try
             {
@@ -98,9 +95,8 @@ public sealed class FolderStore(string folder) : ArchiveStore
 
     internal override Task<List<string>> ListAsync(string folder, CancellationToken token) => UseAsync(
         folder,
-        static path => Task.FromResult((Directory.Exists(path) ? new DirectoryInfo(path).EnumerateFiles() : [])
-            .Select(static file => file.Name)
-            .Where(static name => !name.EndsWith(DraftEnd, StringComparison.Ordinal)).ToList()));
+        static path => Task.FromResult<List<string>>(
+            Directory.Exists(path) ? [.. new DirectoryInfo(path).EnumerateFiles().Select(file => file.Name)] : []));
 
     /// <summary>The names of the blobs that were written before a time.</summary>
     internal IEnumerable<Hash256> FindStoredBefore(DateTimeOffset time)
