@@ -132,7 +132,7 @@ export function verify(document: unknown, trust: Trust = {}): Verdict {
   const walk = new Walk(BigInt(chainId), rollup, transaction, committee, trust);
   let highest = -1;
   const rungs = given.map((rung): RungVerdict => {
-    const status = String(rung['status']);
+    const status = typeof rung['status'] === 'string' ? rung['status'] : JSON.stringify(rung['status'] ?? null);
     try {
       const place = order.indexOf(status);
       if (place <= highest) {

@@ -67,6 +67,12 @@ test('a quorum that signed the chunk while it was built is shown by the header t
   assert.equal(faultOf(elsewhere, 'attested'), 'transaction-missing');
 });
 
+test('a status that is no string is refused, though it prints as a known one', () => {
+  const proof = sample();
+  proof.rungs[2]!['status'] = ['attested'];
+  assert.deepEqual([verify(proof).isValid, verify(proof).rungs[2]!.fault], [false, 'unknown-rung']);
+});
+
 test('each status names whom a contradiction costs stake', () => {
   const liable = (name: string) => {
     const proof: unknown = JSON.parse(readFileSync(new URL(`./sample-proof-${name}.json`, import.meta.url), 'utf8'));
