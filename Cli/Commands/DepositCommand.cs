@@ -107,7 +107,7 @@ internal static class DepositCommand
     {
         if (!session.SkipsChecks && !message.Value.IsZero
             && (await session.Rollup.CheckBackedAsync(cancellationToken).ConfigureAwait(false)
-                ?? await session.Rollup.CheckUnvetoedAsync(cancellationToken).ConfigureAwait(false)) is { } risk)
+                ?? await session.Rollup.CheckProvingAsync(cancellationToken).ConfigureAwait(false)) is { } risk)
         {
             return risk.Report(session.Terminal);
         }

@@ -90,7 +90,7 @@ internal sealed class DepositTokensRun(BridgeSession session, Address portal, bo
         if ((await session.Rollup.CheckRunsAsync(cancellationToken).ConfigureAwait(false)
             ?? (session.SkipsChecks
                 ? null
-                : await session.Rollup.CheckUnvetoedAsync(cancellationToken).ConfigureAwait(false))
+                : await session.Rollup.CheckProvingAsync(cancellationToken).ConfigureAwait(false))
             ?? await checks.CheckDepositAsync(to, cancellationToken).ConfigureAwait(false)
             ?? await PrepareAsync(pair, cancellationToken).ConfigureAwait(false)) is { } unready)
         {

@@ -84,8 +84,8 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
                 "the chain has ended on L1",
                 $"nothing was sent; get the account's funds with {CommandLine.Launcher.Cli} claim");
 
-    /// <summary>Refuses a deposit on a public L1 while a veto stands: what it buys can be taken back.</summary>
-    public async Task<Refusal?> CheckUnvetoedAsync(CancellationToken cancellationToken)
+    /// <summary>Refuses a deposit on a public L1 under a veto or a stall: what it buys can be taken back.</summary>
+    public async Task<Refusal?> CheckProvingAsync(CancellationToken cancellationToken)
     {
         if (RollupPlan.IsDevelopmentChain(L1ChainId) || !Deployed.Contract.HasVetoes)
         {
@@ -93,11 +93,20 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
         }
 
         ProofReader proofs = new(L1.Client, Address);
-        return await L1.AskAsync(proofs.ReadVetoesAsync(cancellationToken)).ConfigureAwait(false) is []
-            ? null
-            : new Refusal(
+        if (await L1.AskAsync(proofs.ReadVetoesAsync(cancellationToken)).ConfigureAwait(false) is not [])
+        {
+            return new Refusal(
                 "a prover has vetoed a proof of this rollup, so the deposit could not be withdrawn for weeks",
                 $"nothing was sent; wait until the veto has ended, {BridgeSession.OrSkip}");
+        }
+
+        // Without a veto, this says that the contract counts the chain as stalled, also where it has no council.
+        return Deployed.Contract.HasRemedies
+            && (await L1.ReadAsync(Address, RollupAbi.Council, cancellationToken).ConfigureAwait(false)).MayAct
+            ? new Refusal(
+                "the proof of an earlier deposit is overdue, so this one might not be withdrawn for weeks",
+                $"nothing was sent; wait until the rollup is proven again, {BridgeSession.OrSkip}")
+            : null;
     }
 
     /// <summary>Refuses where the holders of block 0's ETH could withdraw what is deposited on a public L1.</summary>

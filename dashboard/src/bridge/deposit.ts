@@ -17,7 +17,7 @@ const mostGas = 1_000_000n;
 export async function deposit(session: Session, to: Address, wei: bigint, before: BeforePrompt): Promise<Hex> {
   const { account, l1 } = session;
   await session.checkRuns();
-  await session.checkUnvetoed();
+  await session.checkProving();
   await session.checkBacked();
   await session.checkFunds(l1, 'the deposit', wei);
   await session.checkReceiver(l1, l2, to);

@@ -103,13 +103,24 @@ export class Session {
     return ![31_337, 1_337].includes(this.network.l1ChainId);
   }
 
-  /** Under a veto a deposit cannot be withdrawn, and what it buys can be taken back. */
-  async checkUnvetoed(): Promise<void> {
-    const vetoes = this.isOnPublicL1 ? await this.l1.ask((client) =>
-      client.readContract({ address: this.rollup, abi: rollupAbi, functionName: 'vetoes' }).catch(absent)) : null;
+  /** Under a veto or a stall a deposit cannot be withdrawn, and what it buys can be taken back. */
+  async checkProving(): Promise<void> {
+    if (!this.isOnPublicL1) {
+      return;
+    }
+    const vetoes = await this.l1.ask((client) =>
+      client.readContract({ address: this.rollup, abi: rollupAbi, functionName: 'vetoes' }).catch(absent));
     if (vetoes !== null && vetoes[0].length > 0) {
       throw new Refusal('A prover has vetoed a proof of this rollup. A deposit could not be withdrawn until the veto '
         + 'ends, which can take weeks.');
+    }
+
+    // Without a veto, this says that the contract counts the chain as stalled, also where it has no council.
+    const council = await this.l1.ask((client) =>
+      client.readContract({ address: this.rollup, abi: rollupAbi, functionName: 'council' }).catch(absent));
+    if (council?.[1]) {
+      throw new Refusal('The proof of an earlier deposit is overdue. A deposit could not be withdrawn until the '
+        + 'rollup is proven again, which can take weeks.');
     }
   }
 

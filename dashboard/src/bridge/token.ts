@@ -49,7 +49,7 @@ export async function depositToken(
 ): Promise<Hex> {
   const { account, l1, sent } = session;
   await check(session, l1, token, to, amount);
-  await session.checkUnvetoed();
+  await session.checkProving();
   try {
     await prepareCrossing(session, token, transfers);
     const allowed = await l1.ask((client) => client.readContract(

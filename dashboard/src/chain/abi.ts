@@ -16,6 +16,7 @@ export const rollupAbi = parseAbi([
   'function ended() view returns (bool isEnded, uint256 number)',
   'function unbackedEther() view returns (uint256)',
   'function vetoes() view returns (address[] verifiers, uint256[] numbers, uint256[] times)',
+  'function council() view returns (address account, bool mayAct)',
   'function genesisTime() view returns (uint256)',
   `event DepositQueued(uint256 indexed index, address indexed sender, address indexed to, ${
     'uint256 value, uint64 gasLimit, bytes data, bytes32 inHash'})`,

@@ -41,7 +41,7 @@ test('tokens are not sent to an address that is reserved for the chain', async (
   assert.match(await refusal().innerText(), /^Nothing was sent\. The receiver is reserved/);
 });
 
-test('on a public L1, ETH is not sent into a rollup that has unbacked ETH or a veto', async () => {
+test('on a public L1, ETH is not sent into a rollup that has unbacked ETH, a veto or a stall', async () => {
   const network = { ...desk.api.scenario.network(), l1ChainId: 11_155_111 };
   await page.route('**/api/v1/network', (route) => route.fulfill({ json: network }));
   await page.route('**/api/v1/overview', async (route) =>
@@ -60,6 +60,12 @@ test('on a public L1, ETH is not sent into a rollup that has unbacked ETH or a v
   assert.equal(chains.sent.length, 0);
 
   chains.vetoes = [];
+  chains.isStalled = true;
+  await deposit('2');
+  await refusal().getByText('earlier deposit is overdue').waitFor();
+  assert.equal(chains.sent.length, 0);
+
+  chains.isStalled = false;
   await deposit('2');
   await page.locator('.transfer[data-stage=sent]').waitFor();
 });

@@ -36,6 +36,7 @@ export class Chains {
   /** Wei that block 0 has given away. */
   unbacked = 0n;
   vetoes: Address[] = [];
+  isStalled = false;
 
   /** The wallet's account. Only the first one has ETH. */
   account = account;
@@ -121,6 +122,7 @@ export class Chains {
       case 'unbackedEther': return word(this.unbacked);
       case 'vetoes':
         return encodeFunctionResult({ abi: rollupAbi, functionName: name, result: [this.vetoes, [], []] });
+      case 'council': return pad(this.isStalled || this.vetoes.length > 0 ? '0x01' : '0x00', { size: 64 });
       case 'portal': return pad(portal);
       case 'ended': return pad('0x00', { size: 64 });
       case 'remoteToken': return pad(token.onL1);

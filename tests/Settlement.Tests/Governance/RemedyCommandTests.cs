@@ -68,11 +68,28 @@ public sealed class RemedyCommandTests(Anvil anvil) : IClassFixture<Anvil>
         RollupOnL1 onPublic = local with { L1ChainId = 1 };
         await _rollup.ProposeInAsync(0);
         await _rollup.SendAsync(_rollup.SubmitProof(1, _rollup.Tip, null, await _rollup.ProofAsync(1)));
-        Assert.Null(await onPublic.CheckUnvetoedAsync(Cancel));
+        Assert.Null(await onPublic.CheckProvingAsync(Cancel));
 
         await _rollup.SendAsync(ByName.Rollup("veto", 1), key: await _governing.FundAsync(_rollup.ProverKeys[2]));
-        Assert.Contains("has vetoed", $"{await onPublic.CheckUnvetoedAsync(Cancel)}", StringComparison.Ordinal);
-        Assert.Null(await local.CheckUnvetoedAsync(Cancel));
+        Assert.Contains("has vetoed", $"{await onPublic.CheckProvingAsync(Cancel)}", StringComparison.Ordinal);
+        Assert.Null(await local.CheckProvingAsync(Cancel));
+    }
+
+    [Fact]
+    public async Task On_a_public_L1_a_deposit_is_refused_while_the_proof_of_an_earlier_one_is_overdue()
+    {
+        await StartAsync(council: default);
+        Assert.True((await RollupOnL1.FindAsync(Chain.L1(anvil.Rpc), _rollup.Address, null, Cancel))
+            .TryGet(out RollupOnL1? local, out _));
+        RollupOnL1 onPublic = local with { L1ChainId = 1 };
+        await _rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []));
+        ulong due = (await anvil.HeadAsync()).Timestamp + _rollup.Parameters.ProvingTime;
+        await anvil.GoToAsync(due - _rollup.Parameters.SlotDuration);
+        Assert.Null(await onPublic.CheckProvingAsync(Cancel));
+
+        await anvil.GoToAsync(due + (ulong)TimeSpan.FromDays(3).TotalSeconds);
+        Assert.Contains("is overdue", $"{await onPublic.CheckProvingAsync(Cancel)}", StringComparison.Ordinal);
+        Assert.Null(await local.CheckProvingAsync(Cancel));
     }
 
     [Fact]
