@@ -36,7 +36,10 @@ internal sealed class S3Server : IDisposable
             .. ((string[])["master", "volume", "filer", "s3"])
                 .Select(static part => $"-{part}.port.grpc={SiloPorts.FindFree()}"),
         ];
-        _server = new Launch(Program, arguments) { Folder = _folder }.Start();
+
+        // SeaweedFS gives all rights to the key in its environment, where a test may have put the reader's.
+        Dictionary<string, string?> noKey = new() { ["AWS_ACCESS_KEY_ID"] = null, ["AWS_SECRET_ACCESS_KEY"] = null };
+        _server = new Launch(Program, arguments) { Folder = _folder, Variables = noKey }.Start();
     }
 
     internal static bool IsInstalled => File.Exists(Program);
