@@ -37,9 +37,6 @@ internal sealed record DutyKind(string Name, bool IsCritical = false, bool IsTra
     /// <summary>A request whose caller asks again if it gets no answer.</summary>
     public static readonly DutyKind Request = new("request");
 
-    /// <summary>Moves the publications that an older release stored.</summary>
-    public static readonly DutyKind Migrate = new("migrate");
-
     public static readonly DutyKind Startup = new("startup");
     public static readonly DutyKind Heartbeat = new("heartbeat");
     public static readonly DutyKind Probe = new("probe");
@@ -53,7 +50,7 @@ internal sealed record DutyKind(string Name, bool IsCritical = false, bool IsTra
 
     public static readonly ImmutableArray<DutyKind> All =
     [
-        Propose, Build, Sign, Store, Broadcast, Attest, Publish, Import, Notify, Tally, Activate, Request, Migrate,
+        Propose, Build, Sign, Store, Broadcast, Attest, Publish, Import, Notify, Tally, Activate, Request,
         Startup, Heartbeat, Probe, Rebalance, FollowL1, FollowReplica, Rebroadcast, Batch, Evidence, Cleanup,
     ];
 }

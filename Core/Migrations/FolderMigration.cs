@@ -100,7 +100,8 @@ internal sealed class FolderMigration(string folder, Action<string>? say = null)
                 foreach ((string path, long bytes) in step.FindDue(folder))
                 {
                     RequireRoom(path, bytes);
-                    step.Run(folder, path, ProgressOf($"{step.Name} ({Path.GetRelativePath(folder, path)})"));
+                    string change = $"{step.Name} ({Path.GetRelativePath(folder, path)})";
+                    step.Run(folder, path, MigrationProgress.Of(change, say));
                 }
             }
 
@@ -125,19 +126,5 @@ internal sealed class FolderMigration(string folder, Action<string>? say = null)
                     + $"and {free >> 20} MiB are free.",
                 "Make room, and start again.");
         }
-    }
-
-    /// <summary>One line when a change begins, and one for each fifth of it.</summary>
-    private Action<double> ProgressOf(string change)
-    {
-        int fifths = -1;
-        return share =>
-        {
-            if ((int)(share * 5) > fifths)
-            {
-                fifths = (int)(share * 5);
-                say?.Invoke($"migration: {change}, {fifths * 20}%");
-            }
-        };
     }
 }

@@ -2,11 +2,9 @@ using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Proposing;
 using Cloud.Consensus.Settings;
-using Cloud.Duties;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Publishing;
-using Cloud.Grains.State;
 using Cloud.Grains.Tallies;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Committees;
@@ -16,7 +14,6 @@ using Cloud.Protocol.Validation;
 using Cloud.Replica.Work;
 using Cloud.Settlement.Publishing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 
 namespace Cloud.Grains.Publishing;
@@ -25,16 +22,12 @@ namespace Cloud.Grains.Publishing;
 [Reentrant]
 [KeepAlive]
 internal sealed class PublisherGrain(
-    [PersistentState(GrainStates.Publications, GrainStates.Storage)] IPersistentState<PublisherState> former,
     PublicationQueue queue,
-    PublicationSender sender,
     PublisherPresence presence,
     RollupSettings rollup,
     ICommittees committees,
     IWorkRunner work,
-    DutyRunner duties,
-    TimeProvider time,
-    ILogger<PublisherGrain> logger) : Grain, IPublisherGrain, IDisposable
+    TimeProvider time) : Grain, IPublisherGrain, IDisposable
 {
     /// <summary>Ended publications of which a gateway averages the cost.</summary>
     private const int Shown = 32;
@@ -49,12 +42,6 @@ internal sealed class PublisherGrain(
         if (IsOwn)
         {
             presence.Join();
-            if (former.State.Pending.Count > 0)
-            {
-                FormerPublications publications = new(
-                    former, queue, sender, new RollupGrains(GrainFactory, rollup.Context.Rollup), committees, logger);
-                duties.Start(DutyKind.Migrate, null, () => publications.MoveAsync(_stopped.Token));
-            }
         }
 
         return Task.CompletedTask;

@@ -3,6 +3,7 @@ using Cloud.Protocol.Signing;
 namespace Cloud.Grains.Signing;
 
 /// <summary>What one key signed, as it is stored: the record that is written on a condition before a signature leaves.</summary>
+/// <remarks>Stored records may have members with the ids 2 and 6, which must not be used again.</remarks>
 [GenerateSerializer]
 [Alias("LedgerState")]
 public sealed record LedgerState
@@ -15,17 +16,13 @@ public sealed record LedgerState
     [Id(1)]
     public List<LedgerEntry> Signed { get; set; } = [];
 
-    /// <summary>The newest flashblocks that the key has signed without a term, in their encodings.</summary>
-    [Id(2)]
-    public List<byte[]> Flashblocks { get; set; } = [];
-
     /// <summary>The slots in which a log decides about the key's flashblocks; null for none.</summary>
     [Id(3)]
     public ulong[]? Terms { get; set; }
 
     /// <summary>
     /// With terms, the watermark of flashblocks. That in <see cref="Watermarks"/> is then above the terms, so that a
-    /// release which knows no logs signs nothing in their slots.
+    /// reader without the logs signs nothing in their slots.
     /// </summary>
     [Id(4)]
     public ulong TermsFrom { get; set; }
@@ -34,7 +31,7 @@ public sealed record LedgerState
     [Id(5)]
     public ulong Writes { get; set; }
 
-    /// <summary>The key's newest vote, commit and skip; null in a record of the lock protocol, which used number 6.</summary>
+    /// <summary>The key's newest vote, commit and skip; null before its first vote.</summary>
     [Id(7)]
     public StoredVotes? Votes { get; set; }
 

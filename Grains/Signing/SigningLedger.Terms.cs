@@ -48,8 +48,7 @@ internal sealed partial class SigningLedger
         }
 
         term.HasLog |= logged is not null;
-        FlashblockPayload[] all =
-            [.. _flashblocks.Of(slot).Concat(logged ?? []).Distinct().OrderBy(static one => (one.Chunk, one.Index))];
+        FlashblockPayload[] all = [.. (logged ?? []).Distinct().OrderBy(static one => (one.Chunk, one.Index))];
 
         // The chunk below the newest may not be sealed yet. Older ones are with their tallies.
         return Array.FindAll(all, one => one.Chunk + 1 >= all[^1].Chunk);

@@ -22,7 +22,6 @@ namespace Cloud.Grains.Signing;
 /// </remarks>
 internal sealed partial class SigningLedger(
     IPersistentState<LedgerState> store,
-    IPersistentState<FlashblockShelf> shelf,
     IValidatorSigner? signer,
     RollupSettings rollup,
     ulong signFrom,
@@ -37,7 +36,6 @@ internal sealed partial class SigningLedger(
 
     private readonly SigningDomains _domains = rollup.Domains;
     private readonly Queue<Request> _waiting = new();
-    private readonly SignedFlashblocks _flashblocks = new(store, shelf, rollup.Domains);
     private readonly LedgerEntries _entries = new();
     private ulong _signFrom = signFrom;
     private bool _isLoaded;
@@ -45,11 +43,11 @@ internal sealed partial class SigningLedger(
     private bool _isRunning;
     private string? _fault;
 
-    private SlashingProtection Protection => field ??= new SlashingProtection(
-        _domains, rollup.Timetable.Consensus.Timing.InclusionWindow, _flashblocks.FindRoot)
-    {
-        SignsBatches = rollup.Batches is not null,
-    };
+    private SlashingProtection Protection { get; } =
+        new(rollup.Domains, rollup.Timetable.Consensus.Timing.InclusionWindow)
+        {
+            SignsBatches = rollup.Batches is not null,
+        };
 
     public VotingState Voting
     {
@@ -325,7 +323,6 @@ internal sealed partial class SigningLedger(
             {
                 Signed = _entries.Of(Protection.Records),
                 Writes = (store.State?.Writes ?? 0) + 1,
-                Flashblocks = _flashblocks.From(Protection.Watermarks.Flashblocks),
                 Terms = [.. Protection.Terms],
                 TermsFrom = Protection.Watermarks.Flashblocks,
                 Votes = StoredVotes.Of(Protection.Voting),

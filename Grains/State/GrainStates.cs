@@ -9,15 +9,9 @@ public static class GrainStates
     /// <summary>What a validator's key signed.</summary>
     public const string Ledger = "ledger";
 
-    /// <summary>What flashblocks say that the key signed.</summary>
-    public const string Flashblocks = "flashblocks";
-
     /// <summary>Proposals and certificates of a position.</summary>
     public const string Tally = "tally";
 
     /// <summary>The slasher's evidence.</summary>
     public const string Faults = "faults";
-
-    /// <summary>Publications that older versions had not finished.</summary>
-    public const string Publications = "publications";
 }

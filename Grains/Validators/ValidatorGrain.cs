@@ -44,7 +44,6 @@ namespace Cloud.Grains.Validators;
 [KeyFilter]
 internal sealed partial class ValidatorGrain(
     [PersistentState(GrainStates.Ledger, GrainStates.Storage)] IPersistentState<LedgerState> ledgerState,
-    [PersistentState(GrainStates.Flashblocks, GrainStates.Storage)] IPersistentState<FlashblockShelf> shelf,
     SiloDuties node,
     TransportPorts transport,
     IValidators validators,
@@ -77,7 +76,7 @@ internal sealed partial class ValidatorGrain(
         {
             _hasKey = keys.Find(_self) is not null;
             _ledger = new SigningLedger(
-                ledgerState, shelf, keys.Find(_self), rollup, options.SignFrom, node.Pulse.IsChainNew,
+                ledgerState, keys.Find(_self), rollup, options.SignFrom, node.Pulse.IsChainNew,
                 transport.Signing, logger);
             _member = node.NewMember(_self, _ledger);
             _voter = node.NewVoter(_self, _ledger);

@@ -38,6 +38,9 @@ internal sealed partial class ClusterPulse(
     /// <summary>Takes the archive's lease once the process is in the record; null for a process without one.</summary>
     internal Func<ILeaseMarks, CancellationToken, Task>? TakeLease { get; init; }
 
+    /// <summary>Brings the stored states to this release's format. Several processes may run it at once.</summary>
+    internal required Func<CancellationToken, Task> Migrate { get; init; }
+
     private ConsensusTimetable Timetable => rollup.Timetable.Consensus;
 
     public void Participate(ISiloLifecycle lifecycle) =>
@@ -60,7 +63,12 @@ internal sealed partial class ClusterPulse(
             await Task.Delay(Poll, time, token).ConfigureAwait(false);
         }
 
-        await guard.WriteAsync(stored => stored.Upgrade(time.GetUtcNow())).ConfigureAwait(false);
+        if ((await guard.WriteAsync(stored => stored.Upgrade(time.GetUtcNow())).ConfigureAwait(false)).IsMigrating)
+        {
+            await Migrate(token).ConfigureAwait(false);
+            await guard.WriteAsync(static stored => stored with { IsMigrating = false }).ConfigureAwait(false);
+        }
+
         await (TakeLease?.Invoke(new ClusterMarks(guard), token) ?? Task.CompletedTask).ConfigureAwait(false);
         _hasLease = TakeLease is not null;
     }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Silo.Archiving;
+using Cloud.Storage;
 
 namespace Cloud.Silo.Clustering;
 
@@ -13,8 +14,11 @@ internal sealed record ClusterRecord
     /// <summary>A process that runs writes every 2 s, and a write may need a few attempts.</summary>
     internal static readonly TimeSpan Presence = TimeSpan.FromSeconds(10);
 
-    /// <summary>The format in use. A store without a record is new, or of release 93745d0.</summary>
-    public int Format { get; init; } = ClusterFormats.Records;
+    /// <summary>The format of what the processes store and send each other; 0 in a store without a record.</summary>
+    public int Format { get; init; }
+
+    /// <summary>Whether the steps that lead to <see cref="Format"/> may be unfinished.</summary>
+    public bool IsMigrating { get; init; }
 
     /// <summary>How often it was written. A process that has seen more knows that the store went back.</summary>
     public ulong Writes { get; init; }
@@ -29,22 +33,18 @@ internal sealed record ClusterRecord
     public ImmutableDictionary<string, Process> Processes { get; init; } = ImmutableDictionary<string, Process>.Empty;
 
     /// <summary>Why a process cannot work in this cluster, and what to do; null if it can.</summary>
-    internal (string What, string Remedy)? Refuse() =>
-        Format > ClusterFormats.Newest ? (
-            $"The cluster uses format {Format}, and this release knows formats up to {ClusterFormats.Newest}.",
+    internal (string What, string Remedy)? Refuse() => Format > StoredFormat.Number
+        ? ($"The cluster uses format {Format}, and this release knows formats up to {StoredFormat.Number}.",
             "Start the release that the other processes run.")
-        : Format < ClusterFormats.Oldest ? (
-            $"The cluster uses format {Format}, and this release knows formats from {ClusterFormats.Oldest}.",
-            "Upgrade all processes to the release in between first.")
         : null;
 
     /// <summary>The same with a process of this release.</summary>
     internal ClusterRecord With(string name, DateTimeOffset now) =>
-        this with { Processes = Processes.SetItem(name, new Process(ClusterFormats.Newest, now)) };
+        this with { Processes = Processes.SetItem(name, new Process(StoredFormat.Number, now)) };
 
     /// <summary>The name of a process of an earlier format that may still run; null for none.</summary>
     internal string? FindEarlier(DateTimeOffset now) => Processes
-        .Where(one => one.Value.Newest < ClusterFormats.Newest && now - one.Value.At < Presence)
+        .Where(one => one.Value.Newest < StoredFormat.Number && now - one.Value.At < Presence)
         .Select(static one => one.Key).Min(StringComparer.Ordinal);
 
     /// <summary>The same in this release's format, which keeps all earlier releases out.</summary>
@@ -52,9 +52,9 @@ internal sealed record ClusterRecord
     internal ClusterRecord Upgrade(DateTimeOffset now) => FindEarlier(now) is { } name
         ? throw new ClusterFormatException(
             $"The process {name} runs with format {Processes[name].Newest}, "
-            + $"and this release needs format {ClusterFormats.Newest}.",
+            + $"and this release needs format {StoredFormat.Number}.",
             "Stop all processes of the earlier release first: the two cannot run together.")
-        : this with { Format = ClusterFormats.Newest };
+        : this with { Format = StoredFormat.Number, IsMigrating = IsMigrating || Format < StoredFormat.Number };
 
     /// <summary>The same without the processes that are gone.</summary>
     /// <param name="members">The names of the cluster's members.</param>

@@ -2,11 +2,15 @@ using Azure.Core;
 using Azure.Data.Tables;
 using Azure.Identity;
 using Azure.Storage.Blobs;
+using Azure.Storage.Blobs.Models;
 using Cloud.Consensus.Cluster;
+using Cloud.Grains.State;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Logs;
 using Cloud.Silo.States;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Orleans.Serialization;
 using Orleans.Storage;
 
@@ -32,14 +36,20 @@ internal static class AzureProviders
             .AddAzureBlobGrainStorageAsDefault(storage => storage.BlobServiceClient = blobs);
     }
 
-    private static AzureLedgers StatesOf(IServiceProvider services)
+    internal static AzureLedgers StatesOf(IServiceProvider services) => new(
+        services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage),
+        services.GetRequiredService<AzureLedgerTable>(),
+        new OrleansGrainStorageSerializer(services.GetRequiredService<Serializer>()));
+
+    /// <summary>The keys of the grains that have a slashing-protection record in Orleans' own provider.</summary>
+    internal static async Task<List<string>> ListLedgersAsync(IServiceProvider services, CancellationToken token)
     {
-        ClusterGuard? guard = services.GetService<ClusterGuard>();
-        return new AzureLedgers(
-            services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage),
-            services.GetRequiredService<AzureLedgerTable>(),
-            new OrleansGrainStorageSerializer(services.GetRequiredService<Serializer>()),
-            what => guard?.VerifyAsync(new ClusterGuard.Loss(what, guard.Now)) ?? Task.CompletedTask);
+        const string Prefix = $"{GrainStates.Ledger}-validator/";
+        AzureBlobStorageOptions storage = services.GetRequiredService<IOptionsMonitor<AzureBlobStorageOptions>>()
+            .Get(SiloBuilderExtensions.ClusterStorage);
+        return await storage.BlobServiceClient!.GetBlobContainerClient(storage.ContainerName)
+            .GetBlobsAsync(BlobTraits.None, BlobStates.None, Prefix, token)
+            .Select(static blob => blob.Name[Prefix.Length..^".json".Length]).ToListAsync(token).ConfigureAwait(false);
     }
 
     /// <summary>Clients of an account: by the process's managed identity where its URL is given, such as https://NAME.blob.core.windows.net; by the keys in a connection string, as Azurite has one.</summary>

@@ -1,5 +1,7 @@
 using Cloud.Consensus.Settings;
 using Cloud.Duties;
+using Cloud.Migrations;
+using Cloud.Migrations.Clusters;
 using Cloud.Silo.Archiving;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Roles;
@@ -12,7 +14,7 @@ using Orleans.Storage;
 namespace Cloud.Silo.Providers;
 
 /// <summary>What a process in a cluster needs beside its silo.</summary>
-public static class ClusterHostExtensions
+public static partial class ClusterHostExtensions
 {
     /// <summary>Watches the store that the cluster shares, for health and log, and keeps it small.</summary>
     /// <param name="builder">The host.</param>
@@ -71,7 +73,25 @@ public static class ClusterHostExtensions
         TakeLease = services.GetService<NodeArchive>() is { Lease: not null } archive
             ? (marks, token) => archive.OpenAsync(marks, options.DataFolder, token)
             : null,
+        Migrate = token => MigrateAsync(services, options, token),
     };
+
+    private static Task MigrateAsync(IServiceProvider services, SiloOptions options, CancellationToken token)
+    {
+        IGrainStorage provider = services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage);
+        ClusterStates states = new(
+            services.GetRequiredService<RollupSettings>().Context.Rollup,
+            provider,
+            options.GrainStorage == GrainStorageKind.Azure ? AzureProviders.StatesOf(services) : provider,
+            ending => options.GrainStorage == GrainStorageKind.Azure
+                ? AzureProviders.ListLedgersAsync(services, ending)
+                : PostgreSqlProviders.ListLedgersAsync(services, options, ending));
+        ILogger logger = services.GetRequiredService<ILogger<ClusterPulse>>();
+        return ClusterMigration.RunAsync(states, line => LogMigration(logger, line), token);
+    }
+
+    [LoggerMessage(2, LogLevel.Information, "{Line}")]
+    private static partial void LogMigration(ILogger logger, string line);
 
     /// <summary>A fault counts only if a new connection has it too: one late answer takes no gateway away.</summary>
     private static async Task<StoreFault?> CheckAsync(IServiceProvider services)

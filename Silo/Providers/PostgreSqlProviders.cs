@@ -7,6 +7,7 @@ using Cloud.Silo.States;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Npgsql;
 using Orleans.Configuration;
 using Orleans.Serialization;
 using Orleans.Storage;
@@ -37,6 +38,21 @@ internal static class PostgreSqlProviders
         silo.Services.AddSingleton<ILogStore>(
             services => new PostgreSqlLogStore(services.GetRequiredService<PostgreSqlHosts>(), options.ServiceId));
         return silo.AddClusterState(services => StatesOf(services, options)).AddAdoNetGrainStorageAsDefault(Set);
+    }
+
+    /// <summary>The keys of the grains that have a slashing-protection record.</summary>
+    internal static async Task<List<string>> ListLedgersAsync(
+        IServiceProvider services, SiloOptions options, CancellationToken token)
+    {
+        await using NpgsqlConnection connection =
+            await services.GetRequiredService<PostgreSqlHosts>().OpenAsync(token).ConfigureAwait(false);
+        await using NpgsqlCommand command = new(
+            "SELECT array(SELECT GrainIdExtensionString::text FROM OrleansStorage "
+                + "WHERE ServiceId = $1 AND GrainTypeString = $2 AND GrainIdExtensionString IS NOT NULL)",
+            connection);
+        command.Parameters.AddWithValue(options.ServiceId);
+        command.Parameters.AddWithValue(GrainStates.Ledger);
+        return [.. (string[])(await command.ExecuteScalarAsync(token).ConfigureAwait(false))!];
     }
 
     /// <summary>Ledgers and tallies have a queue each, so that no signature waits for the bodies of a chunk.</summary>

@@ -1,6 +1,5 @@
 using System.Net;
 using Cloud.Consensus.Cluster;
-using Cloud.Migrations.Version1;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Roles;
 using Microsoft.Extensions.DependencyInjection;
@@ -62,7 +61,7 @@ public static class SiloBuilderExtensions
     {
         silo.Services.AddGrainStorage(StateStorage, IGrainStorage (services, _) =>
         {
-            Version1ClusterStorage states = new(storage(services));
+            IGrainStorage states = storage(services);
             return services.GetService<ClusterGuard>() is { } guard ? new GuardedStorage(states, guard) : states;
         });
         return silo;

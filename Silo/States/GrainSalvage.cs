@@ -51,6 +51,6 @@ internal static class GrainSalvage
     }
 
     /// <summary>These hold signed facts. An old version of another state could bring back a revoked right.</summary>
-    private static bool MayBeOld(byte[] key) => GrainRecord.StateNameOf(key) is GrainStates.Ledger
-        or GrainStates.Flashblocks or GrainStates.Tally or GrainStates.Faults;
+    private static bool MayBeOld(byte[] key) =>
+        GrainRecord.StateNameOf(key) is GrainStates.Ledger or GrainStates.Tally or GrainStates.Faults;
 }

@@ -48,6 +48,6 @@ public sealed partial class ContractVersionTests
     private static partial Regex NumberedVersion();
 
     /// <summary>Other things that have versions. <see cref="StoredFormatTests"/> covers the migrations.</summary>
-    [GeneratedRegex("[Kk]eystore|IETF|format version|Migrations|ClusterStorage")]
+    [GeneratedRegex("[Kk]eystore|IETF|format version|Migrations")]
     private static partial Regex OtherSubject();
 }

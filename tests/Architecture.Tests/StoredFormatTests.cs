@@ -9,7 +9,7 @@ public sealed partial class StoredFormatTests
         [
             "Cli/Commands/ClaimCommand.cs", "Cli/Commands/DoctorCommand.cs", "Cli/Commands/RelayCommand.cs",
             "Cli/Commands/SnapshotCommand.cs", "Cli/Proving/ProverProcess.cs", "Silo/Hosting/HostServices.cs",
-            "Silo/Hosting/RollupHost.cs", "Silo/Hosting/RollupNode.cs", "Silo/Providers/SiloBuilderExtensions.cs",
+            "Silo/Hosting/RollupHost.cs", "Silo/Hosting/RollupNode.cs", "Silo/Providers/ClusterHostExtensions.cs",
         ],
         OtherSources().Where(source => MigrationsUse().IsMatch(File.ReadAllText(source)))
             .Select(Repository.Relative).Order(StringComparer.Ordinal));

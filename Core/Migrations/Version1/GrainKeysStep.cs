@@ -44,6 +44,12 @@ internal sealed class GrainKeysStep : StoreStep
             for (bool isOn = cursor.MoveToFirst(); isOn; isOn = cursor.MoveNext())
             {
                 (string state, string type, string key) = PartsOf(cursor.Key);
+                if (type == "publisher")
+                {
+                    // It has only checkpoints without their proposer's signature, which expire within two slots.
+                    continue;
+                }
+
                 byte[] named = [.. cursor.Key[..4], .. Encoding.UTF8.GetBytes(state + type + KeyOf(type, key, rollup))];
 
                 // Encoded before the map is written to, after which views of it may no longer hold.
@@ -68,7 +74,7 @@ internal sealed class GrainKeysStep : StoreStep
         // Slots were numbers, which Orleans writes in hexadecimal.
         "slot" => GrainKeys.Of(rollup, ulong.Parse(key, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture)),
         "chunk" or "validator" => $"{GrainKeys.Of(rollup)}/{key}",
-        "slasher" or "publisher" => GrainKeys.Of(rollup),
+        "slasher" => GrainKeys.Of(rollup),
         _ => throw new SerializerException($"A state belongs to the unknown grain '{type}/{key}'."),
     };
 
@@ -80,7 +86,6 @@ internal sealed class GrainKeysStep : StoreStep
             GrainStates.Ledger => serializer.SerializeToArray(Version1States.Ledger(ref reader)),
             GrainStates.Tally => serializer.SerializeToArray(Version1States.Tally(ref reader)),
             GrainStates.Faults => serializer.SerializeToArray(Version1States.Faults(ref reader)),
-            GrainStates.Publications => serializer.SerializeToArray(Version1States.Publications(ref reader)),
             _ => throw new SerializerException($"'{state}' is not the name of a state."),
         };
 

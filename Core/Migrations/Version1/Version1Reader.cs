@@ -68,10 +68,6 @@ internal ref struct Version1Reader(ReadOnlySpan<byte> data)
 
     internal ulong ReadUInt64() => BinaryPrimitives.ReadUInt64LittleEndian(Take(8));
 
-    internal ulong? ReadNullableUInt64() => ReadByte() == 0 ? null : ReadUInt64();
-
-    internal DateTimeOffset ReadDateTimeOffset() => new((long)ReadVarint(), new TimeSpan((long)ReadVarint()));
-
     private void RequireValue()
     {
         if (ReadByte() != 1)

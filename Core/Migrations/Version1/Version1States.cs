@@ -1,5 +1,4 @@
 using Cloud.Grains.Faults;
-using Cloud.Grains.Publishing;
 using Cloud.Grains.Signing;
 using Cloud.Grains.Tallies;
 using Orleans.Serialization;
@@ -32,9 +31,6 @@ internal static class Version1States
                     break;
                 case 1:
                     state.Signed = member.ReadList(Entry);
-                    break;
-                case 2:
-                    state.Flashblocks = member.ReadList(Bytes);
                     break;
             }
         });
@@ -77,19 +73,6 @@ internal static class Version1States
         return state;
     }
 
-    internal static PublisherState Publications(ref Version1Reader reader)
-    {
-        PublisherState state = new();
-        reader.ReadObject((uint number, ref Version1Reader member) =>
-        {
-            if (number == 0)
-            {
-                state.Pending = member.ReadList(Publication);
-            }
-        });
-        return state;
-    }
-
     private static byte[] Bytes(ref Version1Reader reader) => reader.ReadBytes();
 
     private static LedgerEntry Entry(ref Version1Reader reader)
@@ -123,38 +106,5 @@ internal static class Version1States
             }
         });
         return entry;
-    }
-
-    private static StoredPublication Publication(ref Version1Reader reader)
-    {
-        StoredPublication publication = new();
-        reader.ReadObject((uint number, ref Version1Reader member) =>
-        {
-            switch (number)
-            {
-                case 0:
-                    publication.Slot = member.ReadUInt64();
-                    break;
-                case 1:
-                    publication.Proposal = member.ReadBytes();
-                    break;
-                case 2:
-                    publication.Certificate = member.ReadBytes();
-                    break;
-                case 3:
-                    publication.Chunks = member.ReadList(Bytes);
-                    break;
-                case 4:
-                    publication.NotBefore = member.ReadDateTimeOffset();
-                    break;
-                case 5:
-                    publication.Expires = member.ReadDateTimeOffset();
-                    break;
-                case 6:
-                    publication.InvalidateFirst = member.ReadNullableUInt64();
-                    break;
-            }
-        });
-        return publication;
     }
 }

@@ -13,8 +13,7 @@ namespace Cloud.Protocol.Signing;
 /// </remarks>
 /// <param name="domains">The rollup's signing domains.</param>
 /// <param name="inclusionWindow">Slots in which a checkpoint may be posted, from 1.</param>
-/// <param name="findFlashblock">The digest of a signed flashblock that the caller still has, or null.</param>
-public sealed class SlashingProtection(SigningDomains domains, int inclusionWindow, Func<Duty, Hash256?> findFlashblock)
+public sealed class SlashingProtection(SigningDomains domains, int inclusionWindow)
 {
     /// <summary>Slots that are remembered below the newest one; older duties are refused by watermark.</summary>
     private const ulong SlotsKept = 4;
@@ -313,7 +312,7 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
 
     private SignedDuty? Find(Duty duty) =>
         _signed.TryGetValue(duty, out Hash256? root) ? new SignedDuty(duty, root)
-        : IsPassed(duty) ? new SignedDuty(duty, findFlashblock(duty))
+        : IsPassed(duty) ? new SignedDuty(duty, null)
         : null;
 
     private bool IsNew(SignedDuty signed) => IsOfView(signed.Duty)
@@ -336,7 +335,7 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
             {
                 if (At(in first, index) is { } duty && !_signed.ContainsKey(duty))
                 {
-                    yield return new SignedDuty(duty, findFlashblock(duty));
+                    yield return new SignedDuty(duty, null);
                 }
             }
         }

@@ -7,6 +7,7 @@ using Cloud.Settlement.BlobStores;
 using Cloud.Silo;
 using Cloud.Silo.Archiving;
 using Cloud.Silo.Clustering;
+using Cloud.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cloud.Grains.Tests.Signing;
@@ -23,6 +24,7 @@ public sealed class ClusterRecordTests : IDisposable
     private readonly List<SigningHost> _hosts = [];
     private readonly Clock _time = new();
     private readonly SigningHost _store;
+    private Func<Task> _migrate = static () => Task.CompletedTask;
 
     public ClusterRecordTests()
     {
@@ -37,9 +39,9 @@ public sealed class ClusterRecordTests : IDisposable
     }
 
     [Theory]
-    [InlineData(ClusterFormats.Records)]
-    [InlineData(ClusterFormats.Logs)]
-    [InlineData(ClusterFormats.Votes)]
+    [InlineData(0)]
+    [InlineData(4)]
+    [InlineData(5)]
     public async Task The_format_is_stored_before_a_process_joins_and_once_the_earlier_release_is_silent(int format)
     {
         ClusterGuard other = await WriteAsEarlierAsync(format);
@@ -48,19 +50,33 @@ public sealed class ClusterRecordTests : IDisposable
         Assert.Equal(format, (await other.ReadAsync()).Format);
         _time.Now += ClusterRecord.Presence;
         await joining;
-        Assert.Equal(ClusterFormats.Newest, (await other.ReadAsync()).Format);
+        Assert.Equal(StoredFormat.Number, (await other.ReadAsync()).Format);
     }
 
     [Fact]
     public async Task A_process_does_not_join_while_the_earlier_release_runs_and_names_it()
     {
-        await WriteAsEarlierAsync(ClusterFormats.Logs, _time.Now + ClusterRecord.Presence);
+        await WriteAsEarlierAsync(4, _time.Now + ClusterRecord.Presence);
         Task<(SigningHost, ClusterPulse)> joining = JoinAsync("next");
         await _time.Waits.Task;
         _time.Now += ClusterRecord.Presence;
         Exception refusal = await Assert.ThrowsAsync<ClusterFormatException>(() => joining);
         Assert.Equal("The process old runs with format 4, and this release needs format 6.", refusal.Message);
-        Assert.Equal(ClusterFormats.Logs, (await _hosts[^1].Guard!.ReadAsync()).Format);
+        Assert.Equal(4, (await _hosts[^1].Guard!.ReadAsync()).Format);
+    }
+
+    [Fact]
+    public async Task Each_start_migrates_until_one_has_finished_and_the_earlier_release_stays_out_meanwhile()
+    {
+        ClusterGuard other = await WriteAsEarlierAsync(5, _time.Now - ClusterRecord.Presence);
+        int runs = 0;
+        _migrate = () => ++runs == 1 ? Task.FromException(new IOException("killed")) : Task.CompletedTask;
+        await Assert.ThrowsAsync<IOException>(() => JoinAsync("first"));
+        Assert.Equal(StoredFormat.Number, (await other.ReadAsync()).Format);
+
+        await JoinAsync("second");
+        await JoinAsync("third");
+        Assert.Equal(2, runs);
     }
 
     [Fact]
@@ -72,9 +88,8 @@ public sealed class ClusterRecordTests : IDisposable
     }
 
     [Theory]
-    [InlineData(ClusterFormats.Newest + 1, "knows formats up to")]
-    [InlineData(ClusterFormats.Newest + 2, "knows formats up to")]
-    [InlineData(ClusterFormats.Oldest - 1, "knows formats from")]
+    [InlineData(StoredFormat.Number + 1, "knows formats up to")]
+    [InlineData(StoredFormat.Number + 2, "knows formats up to")]
     public async Task A_release_that_lacks_the_format_is_refused(int format, string cause)
     {
         await (await JoinAsync("other")).Host.Guard!.WriteAsync(record => record with { Format = format });
@@ -211,7 +226,7 @@ public sealed class ClusterRecordTests : IDisposable
         await host.Guard!.WriteAsync(record => record with
         {
             Format = format,
-            Processes = record.Processes.SetItem("old", new(ClusterFormats.Logs, at ?? _time.Now)),
+            Processes = record.Processes.SetItem("old", new(4, at ?? _time.Now)),
         });
         return host.Guard;
     }
@@ -227,7 +242,7 @@ public sealed class ClusterRecordTests : IDisposable
             _rollup.Settings,
             () => _members.Select(static member => new ClusterMember(SiloAddress.Zero, member.Value, member.Key)),
             _time,
-            NullLogger<ClusterPulse>.Instance) { TakeLease = takeLease };
+            NullLogger<ClusterPulse>.Instance) { TakeLease = takeLease, Migrate = _ => _migrate() };
         await pulse.JoinAsync();
         _members[name] = SiloStatus.Active;
         return (host, pulse);

@@ -150,24 +150,16 @@ public sealed class TermTests : IDisposable
     }
 
     [Fact]
-    public async Task A_slot_that_an_earlier_release_began_goes_on_from_its_ledger_and_shelf()
+    public async Task A_flashblock_that_the_record_has_without_a_log_gets_no_rival_and_neither_do_earlier_ones()
     {
-        FlashblockPayload[] all = [Payload(0, 0), Payload(0, 1), Payload(0, 2)];
         IPersistentState<LedgerState> stored = await _host.ReadAsync<LedgerState>(GrainStates.Ledger);
-        stored.State = new LedgerState { Signed = [LedgerEntry.Of(Record(all[1]))], Flashblocks = [all[1].Encode()] };
+        stored.State = new LedgerState { Signed = [LedgerEntry.Of(Record(Payload(0, 1)))] };
         await stored.WriteStateAsync();
-        IPersistentState<FlashblockShelf> shelf = await _host.ReadAsync<FlashblockShelf>(GrainStates.Flashblocks);
-        shelf.State = new FlashblockShelf { Flashblocks = [all[0].Encode()] };
-        await shelf.WriteStateAsync();
 
-        Assert.IsType<LedgerOutcome.Signed>(await (await _host.OpenAsync()).SignAsync(all[2]));
-        SigningLedger next = await _host.OpenAsync();
-        Assert.Equal(all, await next.FindFlashblocksAsync(Slot));
-        foreach (FlashblockPayload payload in all)
-        {
-            Assert.IsType<LedgerOutcome.Refused>(await next.SignAsync(Other(payload)));
-            Assert.IsType<LedgerOutcome.Signed>(await next.SignAsync(payload));
-        }
+        SigningLedger ledger = await _host.OpenAsync();
+        Assert.IsType<LedgerOutcome.Refused>(await ledger.SignAsync(Other(Payload(0, 0))));
+        Assert.IsType<LedgerOutcome.Refused>(await ledger.SignAsync(Other(Payload(0, 1))));
+        Assert.IsType<LedgerOutcome.Signed>(await ledger.SignAsync(Payload(0, 0, Slot + 1)));
     }
 
     private static FlashblockPayload Other(FlashblockPayload payload) =>

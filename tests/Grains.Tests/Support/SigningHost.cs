@@ -67,7 +67,6 @@ internal sealed class SigningHost : ISigningHost, IDisposable
 
     internal async Task<SigningLedger> OpenAsync(bool isChainNew = true) => new(
         await ReadAsync<LedgerState>(GrainStates.Ledger),
-        await ReadAsync<FlashblockShelf>(GrainStates.Flashblocks),
         _rollup.Keys.Find(_rollup.Proposer),
         _rollup.Settings,
         signFrom: 0,

@@ -1,6 +1,8 @@
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
+using Cloud.Migrations;
+using Cloud.Protocol.Primitives;
 using Cloud.Silo;
 using Cloud.Silo.Providers;
 using Cloud.Silo.Tenants;
@@ -9,6 +11,7 @@ using Cloud.Testing.BlobStores;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Storage;
+using static Cloud.Silo.Providers.SiloBuilderExtensions;
 
 namespace Cloud.Host.Tests.Clustering;
 
@@ -34,6 +37,17 @@ public sealed class AzureClusterTests
         await StorageOf(two).ReadStateAsync(GrainStates.Ledger, grain, read);
         Assert.Equal(written.State!.Watermarks, read.State!.Watermarks);
         await Assert.ThrowsAsync<InconsistentStateException>(() => StorageOf(two).WriteStateAsync(GrainStates.Ledger, grain, new GrainState<LedgerState>(new LedgerState())));
+
+        // An earlier release has left a record in a blob.
+        IGrainStorage provider = one.Services.GetRequiredKeyedService<IGrainStorage>(ClusterStorage);
+        GrainId key = GrainId.Create("validator", GrainKeys.Of(default(Address), default(Address)));
+        await provider.WriteStateAsync(GrainStates.Ledger, key, new GrainState<LedgerState>(written.State));
+        await ClusterMigration.RunAsync(
+            new(default, provider, StorageOf(one), ending => AzureProviders.ListLedgersAsync(one.Services, ending)),
+            static _ => { },
+            token);
+        await StorageOf(two).ReadStateAsync(GrainStates.Ledger, key, read);
+        Assert.Equal(written.State.Watermarks, read.State.Watermarks);
 
         // The tenants' state is read again by a silo that has never had it in memory.
         await TenantsOf(one).ExecuteAsync(new BookL1Cost("0x01", DateTimeOffset.UnixEpoch, 7), token);

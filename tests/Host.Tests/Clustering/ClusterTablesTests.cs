@@ -93,6 +93,11 @@ public sealed class ClusterTablesTests
         Assert.False(await TryWriteAsync(storages[0], Grain, state));
         await CheckLedgersShareWritesAsync(server, storages, token);
         await CheckTailsAsync(server, storages, token);
+
+        // The migration finds a record whose key names no rollup.
+        string unnamed = $"{default(Address)}";
+        Assert.True(await TryWriteAsync(storages[0], GrainId.Create("validator", unnamed), new(new LedgerState())));
+        Assert.Contains(unnamed, await PostgreSqlProviders.ListLedgersAsync(one.Services, OptionsOf(server), token));
         await two.StopAsync(token);
         await one.StopAsync(token);
     }

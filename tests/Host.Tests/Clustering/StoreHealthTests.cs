@@ -39,7 +39,7 @@ public sealed class StoreHealthTests : IDisposable
         await using (RollupHost silo = await StartAsync(l1, "PostgreSql", server.Connection))
         {
             await UntilAsync(silo, null);
-            Assert.Equal(ClusterFormats.Newest, silo.Services.GetRequiredService<ClusterGuard>().Format);
+            Assert.Equal(Storage.StoredFormat.Number, silo.Services.GetRequiredService<ClusterGuard>().Format);
             await server.QueryAsync("CREATE TABLE Backup AS TABLE OrleansStorage");
 
             await server.SetAsync("default_transaction_read_only", "on");
@@ -63,7 +63,7 @@ public sealed class StoreHealthTests : IDisposable
             await server.QueryAsync("DROP TRIGGER NoRoom ON OrleansStorage");
             await UntilAsync(silo, null);
             await silo.Services.GetRequiredService<ClusterGuard>()
-                .WriteAsync(static record => record with { Format = ClusterFormats.Newest + 1 });
+                .WriteAsync(static record => record with { Format = Storage.StoredFormat.Number + 1 });
         }
 
         RollupStartException refusal = await Assert.ThrowsAsync<RollupStartException>(

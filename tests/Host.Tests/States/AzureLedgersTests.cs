@@ -23,7 +23,6 @@ public sealed class AzureLedgersTests(AzureLedgersTests.Account account) : IClas
 
     private readonly Address _rollup = new([.. Guid.NewGuid().ToByteArray(), 0, 0, 0, 0]);
     private readonly Requests _requests = new();
-    private readonly List<string> _losses = [];
 
     [Fact]
     public async Task Records_that_wait_together_are_one_request_and_a_conflict_stops_only_its_own()
@@ -45,36 +44,24 @@ public sealed class AzureLedgersTests(AzureLedgersTests.Account account) : IClas
     }
 
     [Fact]
-    public async Task A_record_moves_whole_once_it_has_no_flashblocks_and_its_blob_then_allows_no_slot()
+    public async Task Ten_times_a_busy_record_reads_back_whole_from_several_properties_of_its_row()
     {
         AzureLedgers silo = Open();
-        GrainState<LedgerState> state = await WriteAsync(account.Blobs, 0, times: 2);
-        state.State!.Flashblocks = [[1]];
-        await silo.WriteStateAsync(Ledger, IdOf(0), Next(state));
-        Assert.Equal(state.State.Watermarks, (await ReadAsync(account.Blobs, 0)).State!.Watermarks);
-
-        // Ten times a busy record, which needs several properties of a row.
-        state.State.Flashblocks = [];
-        state.State.Signed = [.. Enumerable.Range(0, 4_000).Select(static slot => new LedgerEntry
+        GrainState<LedgerState> state = await WriteAsync(silo, 0, times: 1);
+        state.State!.Signed = [.. Enumerable.Range(0, 4_000).Select(static slot => new LedgerEntry
         {
             Slot = (ulong)slot, Root = new byte[32],
         })];
-        for (int step = 0; step < 3; step++)
-        {
-            await silo.WriteStateAsync(Ledger, IdOf(0), Next(state));
-            LedgerState read = (await ReadAsync(Open(), 0)).State!;
-            Assert.Equal(state.State.Watermarks, read.Watermarks);
-            Assert.Equal(state.State.Signed.Select(static one => one.Slot), read.Signed.Select(static one => one.Slot));
-        }
-
-        ulong[] closed = (await ReadAsync(account.Blobs, 0)).State!.Watermarks[..8];
-        Assert.All(closed, static watermark => Assert.Equal(ulong.MaxValue, watermark));
+        await silo.WriteStateAsync(Ledger, IdOf(0), Next(state));
+        LedgerState read = (await ReadAsync(Open(), 0)).State!;
+        Assert.Equal(state.State.Watermarks, read.Watermarks);
+        Assert.Equal(state.State.Signed.Select(static one => one.Slot), read.Signed.Select(static one => one.Slot));
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task Of_the_writers_of_one_version_one_succeeds_at_each_step_of_the_move(int silos)
+    public async Task Of_the_writers_of_one_version_one_succeeds(int silos)
     {
         AzureLedgers[] all = [.. Enumerable.Range(0, silos).Select(_ => Open())];
         for (ulong step = 0; step < 5; step++)
@@ -82,9 +69,6 @@ public sealed class AzureLedgersTests(AzureLedgersTests.Account account) : IClas
             GrainState<LedgerState>[] read =
                 await Task.WhenAll(Enumerable.Range(0, 4).Select(writer => ReadAsync(all[writer % silos], 0)));
             Assert.All(read, state => Assert.Equal(step, state.State!.Writes));
-
-            // A record with flashblocks stays in its blob.
-            Array.ForEach(read, state => state.State!.Flashblocks = step == 0 ? [[1]] : []);
             Task[] writes =
                 [.. read.Select((state, writer) => all[writer % silos].WriteStateAsync(Ledger, IdOf(0), Next(state)))];
             await Assert.ThrowsAnyAsync<InconsistentStateException>(() => Task.WhenAll(writes));
@@ -93,15 +77,14 @@ public sealed class AzureLedgersTests(AzureLedgersTests.Account account) : IClas
     }
 
     [Fact]
-    public async Task A_row_that_is_gone_is_reported_once_as_a_loss()
+    public async Task A_row_that_is_gone_reads_as_no_record_and_refuses_the_write_of_one_who_had_it()
     {
-        await WriteAsync(Open(), 0, times: 3);
-        Assert.Empty(_losses);
+        GrainState<LedgerState> held = await WriteAsync(Open(), 0, times: 3);
         await new TableClient(account.Connection, "ledgers").DeleteEntityAsync(
             _rollup.ToString(), Address.Zero.ToString(), cancellationToken: TestContext.Current.CancellationToken);
-        Assert.Equal(1UL, (await ReadAsync(Open(), 0)).State!.Writes);
-        await WriteAsync(Open(), 0, times: 1);
-        Assert.Equal([$"the table has no record of {Address.Zero}"], _losses);
+        await Assert.ThrowsAsync<InconsistentStateException>(() => Open().WriteStateAsync(Ledger, IdOf(0), held));
+        await Open().ReadStateAsync(Ledger, IdOf(0), held);
+        Assert.Equal((false, 0UL), (held.RecordExists, held.State!.Writes));
     }
 
     [Fact]
@@ -128,24 +111,20 @@ public sealed class AzureLedgersTests(AzureLedgersTests.Account account) : IClas
         TableClientOptions options = new();
         options.AddPolicy(_requests, HttpPipelinePosition.PerCall);
         AzureLedgerTable table = new(new TableServiceClient(account.Connection, options));
-        return new AzureLedgers(account.Blobs, table, account.Serializer, what =>
-        {
-            _losses.Add(what);
-            return Task.CompletedTask;
-        });
+        return new AzureLedgers(account.Blobs, table, account.Serializer);
     }
 
     private GrainId IdOf(int member) =>
         GrainId.Create("validator", GrainKeys.Of(_rollup, new Address([.. new byte[19], (byte)member])));
 
-    private async Task<GrainState<LedgerState>> ReadAsync(IGrainStorage storage, int member)
+    private async Task<GrainState<LedgerState>> ReadAsync(AzureLedgers storage, int member)
     {
         GrainState<LedgerState> state = new(new LedgerState());
         await storage.ReadStateAsync(Ledger, IdOf(member), state);
         return state;
     }
 
-    private async Task<GrainState<LedgerState>> WriteAsync(IGrainStorage silo, int member, int times)
+    private async Task<GrainState<LedgerState>> WriteAsync(AzureLedgers silo, int member, int times)
     {
         GrainState<LedgerState> state = await ReadAsync(silo, member);
         for (int write = 0; write < times; write++)

@@ -42,7 +42,7 @@ public sealed class Version4Tests : IDisposable
         ulong slot, ulong firstPassed, bool hasLapsed, bool isSigned)
     {
         Address self = TestAccount.Of(0).Address;
-        SlashingProtection key = new(new SigningDomains(new SigningContext(1, self)), 2, static _ => null);
+        SlashingProtection key = new(new SigningDomains(new SigningContext(1, self)), 2);
         Duty[] signed =
         [
             Duty.CheckpointAttestation(Locked, AttestationKind.Executed),

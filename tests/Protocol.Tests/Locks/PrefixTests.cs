@@ -75,7 +75,7 @@ public sealed class PrefixTests
     private static T Decoded<T>(T message)
         where T : IMessage<T> => Assert.IsType<Decoded<T>.Ok>(T.Decode(message.Encode())).Value;
 
-    private SlashingProtection Open() => new(_rollup.Domains, 2, static _ => null);
+    private SlashingProtection Open() => new(_rollup.Domains, 2);
 
     private Address Member(int place) => _rollup.Committee.Members[place];
 

@@ -70,12 +70,10 @@ public sealed class SlashingProtectionTests
     }
 
     [Fact]
-    public void An_earlier_flashblock_is_signed_again_only_with_its_kept_digest()
+    public void An_earlier_flashblock_is_refused_as_a_conflict()
     {
-        SlashingProtection key = Open(kept: One);
-        key.Decide(Duty.Flashblock(3, 0, 1), Two);
-        Assert.IsType<ProtectionOutcome.Repeated>(key.Decide(Duty.Flashblock(3, 0, 0), One));
-        Assert.False(Assert.IsType<ProtectionOutcome.Refused>(key.Decide(Duty.Flashblock(3, 0, 0), Two)).IsOvertaken);
+        _key.Decide(Duty.Flashblock(3, 0, 1), Two);
+        Assert.False(Assert.IsType<ProtectionOutcome.Refused>(_key.Decide(Duty.Flashblock(3, 0, 0), Two)).IsOvertaken);
     }
 
     [Fact]
@@ -255,8 +253,8 @@ public sealed class SlashingProtectionTests
 
     private static Duty Vote(ulong slot) => Duty.CheckpointAttestation(slot, AttestationKind.Locked);
 
-    private static SlashingProtection Open(Hash256? kept = null, bool signsBatches = false) =>
-        new(Domains, inclusionWindow: 2, _ => kept)
+    private static SlashingProtection Open(bool signsBatches = false) =>
+        new(Domains, inclusionWindow: 2)
         {
             SignsBatches = signsBatches,
         };

@@ -1,13 +1,11 @@
 using Cloud.Grains.Interfaces.Publishing;
 using Cloud.Grains.Interfaces.Slots;
-using Cloud.Grains.Publishing;
 using Cloud.Grains.State;
 using Cloud.Protocol.Messages;
 using Cloud.Replica.Events;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Tests.Support;
 using Microsoft.Extensions.DependencyInjection;
-using Orleans.Storage;
 
 namespace Cloud.Simulation.Tests.Catalogue;
 
@@ -92,53 +90,6 @@ public sealed class PublicationScenarios
             await LandsOnce(pipeline, 2);
         },
         seed: seed);
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_publication_that_an_older_version_had_begun_lands_once_after_the_upgrade(bool proposerGoesOn) => PipelineTest.Run(
-        async pipeline =>
-        {
-            pipeline.Load(12);
-            await pipeline.UntilSlot(2, TimeSpan.FromSeconds(1));
-            bool isUpgraded = false;
-            string? home = null;
-            pipeline.Lose = message =>
-            {
-                home = message is { Interface: nameof(IPublisherGrain) } ? message.To ?? home : home;
-                return IsOfSlot(message, 2) && !(isUpgraded && (proposerGoesOn || message.From == home));
-            };
-            SlotView? view = null;
-            while (view?.Certificate is null)
-            {
-                await pipeline.Delay(TimeSpan.FromMilliseconds(100));
-                view = await pipeline.Grains.Slot(2).View();
-            }
-
-            // What an older version's grain stored before it answered.
-            UnsuitableSeedException.ThrowUnless((await pipeline.Grains.Validator(pipeline.ProposerOf(2)).Wake(2)).Silo != home);
-            IGrainStorage storage = pipeline.Context.Silos[0].Services.GetRequiredKeyedService<IGrainStorage>(GrainStates.Storage);
-            GrainId publisher = pipeline.Grains.Publisher().GetGrainId();
-            GrainState<PublisherState> state = new();
-            await storage.ReadStateAsync(GrainStates.Publications, publisher, state);
-            state.State!.Pending.Add(new StoredPublication
-            {
-                Slot = 2,
-                Proposal = view.Proposal!.Encode(),
-                Certificate = view.Certificate!.Encode(),
-                Chunks = [.. pipeline.Chunks(0, 2).Select(block => new ChunkProposal(
-                    block.Proposal!.Context, block.Proposal.Header, block.Proposal.Signature, [.. block.Transactions.Select(transaction => transaction.Raw)]).Encode())],
-                NotBefore = pipeline.Timetable.EarliestL1Send(2),
-                Expires = pipeline.Timetable.AttestationDeadline(2),
-            });
-            await storage.WriteStateAsync(GrainStates.Publications, publisher, state);
-            Assert.DoesNotContain(pipeline.Landed(), checkpoint => checkpoint.Header.Slot == 2);
-            isUpgraded = true;
-            pipeline.Context.Kill(pipeline.Grains.Publisher());
-            await LandsOnce(pipeline, 2);
-            await storage.ReadStateAsync(GrainStates.Publications, publisher, state);
-            Assert.Empty(state.State!.Pending);
-        });
 
     private static bool IsOfSlot(SimulatedMessage message, ulong slot) =>
         message is { Interface: nameof(IPublisherGrain), Method: nameof(IPublisherGrain.Queue) } && message.Argument(0) is CheckpointCertificate certificate && certificate.Slot == slot;
