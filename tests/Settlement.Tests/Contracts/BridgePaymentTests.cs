@@ -36,13 +36,10 @@ public sealed class BridgePaymentTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _chains?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    [Theory]
-    [InlineData(2, 0UL)]
-    [InlineData(3, 100UL)]
-    [InlineData(4, 100UL)]
-    public async Task A_token_whose_transfer_takes_274_000_gas_comes_out_from_version_3_on(int version, ulong paid)
+    [Fact]
+    public async Task A_token_whose_transfer_takes_274_000_gas_comes_out()
     {
-        await OpenAsync(version);
+        await OpenAsync();
         await DepositAsync();
         L1Receipt left = await WithdrawAsync(Receiver, 100);
         await _chains.CheckpointAsync();
@@ -53,7 +50,7 @@ public sealed class BridgePaymentTests : IAsyncDisposable
             _token, $"0x5a5b62042e505a820310600157365f5f3760205f365f73{Other.ToString()[2..]}5af45060205ff3");
         await _chains.PayAsync(left);
 
-        Assert.Equal(paid, await BalanceAsync(Receiver));
+        Assert.Equal(100UL, await BalanceAsync(Receiver));
     }
 
     [Fact]
@@ -252,9 +249,9 @@ public sealed class BridgePaymentTests : IAsyncDisposable
         Assert.Contains(HashOf(signature), receipt.Logs.Select(log => log.Topics[0]));
 
     /// <summary>Starts the chains, gives the user 1,000 units of a token, and opens the bridge.</summary>
-    private async Task OpenAsync(int version = TestRollup.Newest)
+    private async Task OpenAsync()
     {
-        _chains = await TwoChains.StartAsync(p => p with { CloseDelay = CloseDelay, Guardian = User }, version);
+        _chains = await TwoChains.StartAsync(p => p with { CloseDelay = CloseDelay, Guardian = User });
         _bridge = new TokenBridge(_chains.Rollup.Address, _chains.Rollup.Contract);
         Bytes description = TokenBridge.CreateToken(default, "Token", "TOK", 6);
         Bytes creation = (byte[])[.. ContractArtifact.BridgedToken.CreationCode.Span, .. description.Span[4..]];

@@ -11,12 +11,10 @@ namespace Cloud.Settlement.Tests.Contracts;
 [Trait("Category", "EndToEnd")]
 public sealed class BrokenLockTests(Anvil anvil)
 {
-    [Theory]
-    [InlineData(3)]
-    [InlineData(4)]
-    public async Task An_entry_that_forgets_votes_for_checkpoints_on_L1_costs_no_stake(int version)
+    [Fact]
+    public async Task An_entry_that_forgets_votes_for_checkpoints_on_L1_costs_no_stake()
     {
-        TestRollup rollup = await ProveAsync(version, 1, 2, 3);
+        TestRollup rollup = await ProveAsync(1, 2, 3);
         byte[] key = rollup.ValidatorKeys[1];
         SignedEntry neverLocked = Entry(rollup, 9, 0, key);
         foreach (CheckpointRecord locked in rollup.Records.Skip(1))
@@ -36,7 +34,7 @@ public sealed class BrokenLockTests(Anvil anvil)
     [Fact]
     public async Task Denying_a_vote_for_a_slot_that_the_proven_chain_skips_costs_stake_once_for_each_claim()
     {
-        TestRollup rollup = await ProveAsync(TestRollup.Newest, 0, 3);
+        TestRollup rollup = await ProveAsync(0, 3);
         byte[] key = rollup.ValidatorKeys[1];
         Assert.Equal("EntryIsTrue", (await rollup.RevertAsync(Slash(1, Entry(rollup, 3, 2, key)))).Name);
         Assert.Equal("EntryIsTrue", (await rollup.RevertAsync(Slash(1, Entry(rollup, 1, 0, key)))).Name);
@@ -70,9 +68,9 @@ public sealed class BrokenLockTests(Anvil anvil)
         return CompactSignature.From(Secp256k1.Sign(key, rollup.Domains.Digest(vote)));
     }
 
-    private async Task<TestRollup> ProveAsync(int version, params ulong[] slots)
+    private async Task<TestRollup> ProveAsync(params ulong[] slots)
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil, version: version);
+        TestRollup rollup = await TestRollup.StartAsync(anvil);
         foreach (ulong slot in slots)
         {
             await rollup.ProposeInAsync(slot);

@@ -81,22 +81,19 @@ public sealed class CommitteeContractTests(Anvil anvil)
         await rollup.ProposeInAsync(5);
     }
 
-    [Theory]
-    [InlineData(2, 0)]
-    [InlineData(3, 3)]
-    [InlineData(4, 3)]
-    public async Task After_one_of_four_has_left_only_version_3_still_draws_a_committee(int version, int members)
+    [Fact]
+    public async Task After_one_of_four_has_left_a_committee_is_still_drawn()
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil, version: version);
+        TestRollup rollup = await TestRollup.StartAsync(anvil);
         Address leaver = Anvil.AddressOf(rollup.ValidatorKeys[1]);
         await rollup.SendAsync(RollupAbi.RequestExit(leaver));
         Address[] drawn = [.. Drawn(await rollup.SetUpAtAsync(4)).SelectMany(committee => committee.Members)];
-        Assert.Equal(members, drawn.Length);
+        Assert.Equal(3, drawn.Length);
         Assert.DoesNotContain(leaver, drawn);
 
         // It still serves the committees that were drawn with it.
         Assert.Contains(leaver, rollup.CommitteeOf(8).Members);
-        Assert.Equal(version == 2, (await rollup.NumberAsync("committees", 3)).IsZero);
+        Assert.False((await rollup.NumberAsync("committees", 3)).IsZero);
     }
 
     [Fact]
@@ -119,13 +116,11 @@ public sealed class CommitteeContractTests(Anvil anvil)
         await rollup.SendAsync(rollup.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1)));
     }
 
-    [Theory]
-    [InlineData(3, new[] { 0, 0, 0, 0 })]
-    [InlineData(4, new[] { 3, 2, 1, 0 })]
-    public async Task From_version_4_on_a_running_chain_outlasts_every_exit_but_the_last(int version, int[] expected)
+    [Fact]
+    public async Task A_running_chain_outlasts_every_exit_but_the_last()
     {
         TestRollup rollup =
-            await TestRollup.StartAsync(anvil, change: p => p with { MinCommittee = 4 }, version: version);
+            await TestRollup.StartAsync(anvil, change: p => p with { MinCommittee = 4 });
         await rollup.ProposeInAsync(0);
         await rollup.ProveTipAsync();
         List<int> sizes = [];
@@ -135,7 +130,7 @@ public sealed class CommitteeContractTests(Anvil anvil)
             sizes.Add(Drawn(await rollup.SetUpAtAsync(epoch * 4)).Sum(committee => committee.Members.Length));
         }
 
-        Assert.Equal(expected, sizes);
+        Assert.Equal([3, 2, 1, 0], sizes);
     }
 
     [Fact]

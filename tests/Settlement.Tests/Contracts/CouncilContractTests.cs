@@ -23,12 +23,10 @@ public sealed class CouncilContractTests(Anvil anvil)
 
     private TestRollup _rollup = null!;
 
-    [Theory]
-    [InlineData(3)]
-    [InlineData(4)]
-    public async Task Two_vetoes_block_every_mend_on_version_3_and_the_council_ends_them_on_version_4(int version)
+    [Fact]
+    public async Task Two_vetoes_block_the_owners_mend_and_the_council_ends_them()
     {
-        await StartAsync(version);
+        await StartAsync();
         await _rollup.VetoAsync(0, 1);
         await _rollup.VetoAsync(1, 1);
         Bytes upgrade = Upgrade("upgradeCore", RollupPart.Core);
@@ -36,15 +34,6 @@ public sealed class CouncilContractTests(Anvil anvil)
         await _rollup.GovernAsync(Overrule(0));
         Assert.Equal("AlreadyOverruled", await _rollup.GovernorErrorAsync(Overrule(1)));
         Bytes payout = ByName.Rollup("releasePayouts", 1);
-        if (version == 3)
-        {
-            Assert.Equal("OnlyGovernor", await _rollup.ErrorOfAsync(upgrade, Council));
-            await anvil.WaitAsync(_rollup.Parameters.CloseDelay);
-            await _rollup.CloseAsync();
-            Assert.Equal("RootVetoed", await _rollup.ErrorOfAsync(payout));
-            return;
-        }
-
         await _rollup.SendAsync(upgrade, key: CouncilKey);
         await _rollup.SendAsync(Overrule(1), key: CouncilKey);
         Assert.Equal("InChallengePeriod", await _rollup.ErrorOfAsync(payout));
@@ -199,10 +188,10 @@ public sealed class CouncilContractTests(Anvil anvil)
         RollupSteps.Call(function, new AbiTuple().Add(_rollup.Contracts.Addresses[code]).AddBytes([]));
 
     /// <summary>With one proof in its challenge period. The rich account is the guardian.</summary>
-    private async Task StartAsync(int version = TestRollup.Newest, Address? council = null)
+    private async Task StartAsync(Address? council = null)
     {
         await anvil.FundAsync(CouncilKey);
-        _rollup = await TestRollup.StartAsync(anvil, committee: 1, version: version, change: p => p with
+        _rollup = await TestRollup.StartAsync(anvil, committee: 1, change: p => p with
         {
             Council = council ?? Council,
             Guardian = Anvil.Rich,

@@ -18,17 +18,9 @@ public sealed class DailyShareTests(Anvil anvil)
     private ulong _longUntil;
 
     [Fact]
-    public async Task A_bug_in_all_provers_empties_the_portal_of_version_3_after_the_short_period()
-    {
-        await StartAsync(version: 3, 10_000);
-        await DeliverAsync(0);
-        Assert.Equal(1_000UL, await _portal.BalanceAsync(_portal.Address));
-    }
-
-    [Fact]
     public async Task A_withdrawal_above_a_tenth_of_the_portal_waits_for_the_long_period_and_holds_no_other_up()
     {
-        await StartAsync(TestRollup.Newest, 1_001, 600);
+        await StartAsync(1_001, 600);
         await AssertWaitsAsync(0);
         await DeliverAsync(1);
 
@@ -41,7 +33,7 @@ public sealed class DailyShareTests(Anvil anvil)
     [Fact]
     public async Task Small_withdrawals_share_one_tenth_which_grows_back_and_a_message_without_ether_never_waits()
     {
-        await StartAsync(TestRollup.Newest, 500, 470, 20, 0);
+        await StartAsync(500, 470, 20, 0);
         await DeliverAsync(0);
         await DeliverAsync(1);
         await AssertWaitsAsync(2);
@@ -55,7 +47,7 @@ public sealed class DailyShareTests(Anvil anvil)
     [Fact]
     public async Task A_stranger_cannot_move_a_withdrawal_to_a_state_whose_long_period_ends_later()
     {
-        await FundAsync(TestRollup.Newest);
+        await FundAsync();
         Withdrawal withdrawal = TestPortal.Of(0, await _portal.AccountAsync("receiver"), Finney);
         TestPortal.State first = await _portal.ProveStateAsync(10, withdrawal);
         await _portal.SendAsync(first.Propose());
@@ -70,7 +62,7 @@ public sealed class DailyShareTests(Anvil anvil)
     [Fact]
     public async Task A_strangers_proof_against_a_young_state_gives_way_to_one_against_an_old_state()
     {
-        await FundAsync(TestRollup.Newest);
+        await FundAsync();
         _portal.Signers = 3;
         Withdrawal large = TestPortal.Of(0, await _portal.AccountAsync("receiver"), 5_000 * Finney);
         TestPortal.State old = await _portal.ProveStateAsync(20, large);
@@ -92,21 +84,21 @@ public sealed class DailyShareTests(Anvil anvil)
     [Fact]
     public async Task A_sender_that_uses_the_share_up_does_not_shorten_the_time_of_its_receiver()
     {
-        await StartAsync(TestRollup.Newest, 1);
+        await StartAsync(1);
         UInt256 redirectableAt = await _portal.ReadAsync("waitsOf", new AbiTuple().Add(_withdrawals[0].Hash), word: 3);
         Assert.Equal(_longUntil + TestPortal.Challenge + TestPortal.Delay, redirectableAt);
     }
 
-    private async Task FundAsync(int version)
+    private async Task FundAsync()
     {
-        _portal = await TestPortal.StartAsync(anvil, version);
+        _portal = await TestPortal.StartAsync(anvil);
         await _portal.SendAsync(ByName.Portal("donateETH"), 10_000 * Finney);
     }
 
     /// <summary>Proves withdrawals of so many thousandths of an ETH, and lets the short period pass.</summary>
-    private async Task StartAsync(int version, params ulong[] amounts)
+    private async Task StartAsync(params ulong[] amounts)
     {
-        await FundAsync(version);
+        await FundAsync();
         _portal.Signers = 3;
         Address receiver = await _portal.AccountAsync("receiver");
         _withdrawals = [.. amounts.Select((amount, place) => TestPortal.Of((ulong)place, receiver, amount * Finney))];

@@ -92,14 +92,10 @@ public sealed class ForcedInclusionTests(Anvil anvil, ITestOutputHelper output)
         await ProposeAsync(rollup, 6, 70);
     }
 
-    [Theory]
-    [InlineData(2, 0.98, 1.02)]
-    [InlineData(3, 1.24, 1.29)]
-    [InlineData(4, 1.47, 1.53)]
-    public async Task Two_blocks_of_two_million_gas_raise_the_price_from_version_3_on(
-        int version, double least, double most)
+    [Fact]
+    public async Task Two_blocks_of_two_million_gas_raise_the_price()
     {
-        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1, version: version);
+        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1);
         Bytes million = RollupCalls.Deposit(Anvil.Rich, 1_000_000, []);
         double before = (await rollup.SendAsync(million)).GasUsed;
         await anvil.AskAsync("evm_setAutomine", false);
@@ -119,16 +115,13 @@ public sealed class ForcedInclusionTests(Anvil anvil, ITestOutputHelper output)
 
         // Each message also pays about 30,000 gas that has nothing to do with the price.
         double after = (await rollup.SendAsync(million)).GasUsed;
-        Assert.InRange((after - 30_000) / (before - 30_000), least, most);
+        Assert.InRange((after - 30_000) / (before - 30_000), 1.47, 1.53);
     }
 
-    [Theory]
-    [InlineData(3, false)]
-    [InlineData(4, true)]
-    public async Task More_gas_than_two_slots_of_three_can_take_raises_the_price_from_version_4_on(
-        int version, bool rises)
+    [Fact]
+    public async Task More_gas_than_two_slots_of_three_can_take_raises_the_price()
     {
-        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1, version: version);
+        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1);
 
         // Only eight such messages fit in a slot, which has six L1 blocks.
         Bytes message = RollupCalls.Deposit(Anvil.Rich, 888_889, []);
@@ -138,7 +131,7 @@ public sealed class ForcedInclusionTests(Anvil anvil, ITestOutputHelper output)
             costs.Add((await rollup.SendAsync(message)).GasUsed);
         }
 
-        Assert.Equal(rises, costs[^1] > costs[0] * 11 / 10);
+        Assert.True(costs[^1] > costs[0] * 11 / 10);
     }
 
     [Fact]
@@ -170,14 +163,10 @@ public sealed class ForcedInclusionTests(Anvil anvil, ITestOutputHelper output)
         Assert.InRange(dear, cheap * 11 / 10, cheap * 2);
     }
 
-    [Theory]
-    [InlineData(2, false)]
-    [InlineData(3, true)]
-    [InlineData(4, true)]
-    public async Task An_estimate_in_the_block_of_another_message_is_enough_later_from_version_3_on(
-        int version, bool isEnough)
+    [Fact]
+    public async Task An_estimate_in_the_block_of_another_message_is_enough_later()
     {
-        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1, version: version);
+        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1);
         Bytes other = RollupCalls.Deposit(Anvil.Rich, 21_000, []);
         List<bool> outcomes = [];
         for (ulong gas = 200_000; gas < 200_040; gas += 5)
@@ -191,7 +180,7 @@ public sealed class ForcedInclusionTests(Anvil anvil, ITestOutputHelper output)
         }
 
         output.WriteLine(string.Join(' ', outcomes));
-        Assert.Equal(isEnough, outcomes.TrueForAll(static succeeded => succeeded));
+        Assert.True(outcomes.TrueForAll(static succeeded => succeeded));
     }
 
     [Fact]

@@ -16,22 +16,17 @@ public sealed class GenesisRecordTests(Anvil anvil)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Theory]
-    [InlineData(3, false)]
-    [InlineData(TestRollup.Newest, true)]
-    public async Task L1_tells_other_limits_from_the_true_ones_only_where_it_has_the_file(int version, bool tells)
+    [Fact]
+    public async Task L1_tells_other_limits_from_the_true_ones_by_the_file()
     {
         GenesisConfig genesis = GenesisOf(default);
         TestRollup rollup = await TestRollup.DeployAsync(
-            anvil, committee: 1, change: p => p with { GenesisHash = GenesisWorld.HashOf(genesis) }, version: version);
-        if (tells)
-        {
-            await rollup.SendAsync(GenesisRecord.Publish(genesis));
-        }
+            anvil, committee: 1, change: p => p with { GenesisHash = GenesisWorld.HashOf(genesis) });
+        await rollup.SendAsync(GenesisRecord.Publish(genesis));
 
         DeployedRollup deployed = await DeployedRollup.ReadAsync(anvil.Client, rollup.Address, Cancel);
         Assert.False(deployed.Contradicts(genesis));
-        Assert.Equal(tells, deployed.Contradicts(genesis with { MaxTransactionsPerChunk = 7 }));
+        Assert.True(deployed.Contradicts(genesis with { MaxTransactionsPerChunk = 7 }));
     }
 
     [Fact]

@@ -112,12 +112,10 @@ public sealed class GovernorTests(Anvil anvil)
         Assert.Equal(NotAllowed, await owner.ErrorAsync(owner.Calls.Schedule(left.Call, default, delay), Other));
     }
 
-    [Theory]
-    [InlineData(3)]
-    [InlineData(4)]
-    public async Task A_stranger_chooses_the_order_of_two_changes_unless_they_go_together(int version)
+    [Fact]
+    public async Task A_stranger_chooses_the_order_of_two_changes_unless_they_go_together()
     {
-        (Governing owner, _) = await StartAsync(version);
+        (Governing owner, _) = await StartAsync();
         byte[] stranger = await owner.FundAsync(OtherKey);
         GovernedChange meantLast = new GovernedChange.SetGuardian(Anvil.Rich);
         ScheduledChange first = await owner.ScheduleAsync(Change);
@@ -129,9 +127,9 @@ public sealed class GovernorTests(Anvil anvil)
         Assert.Equal(Anvil.Rich, (await owner.StateAsync()).Guardian);
     }
 
-    private async Task<(Governing Owner, ulong Delay)> StartAsync(int version = TestRollup.Newest)
+    private async Task<(Governing Owner, ulong Delay)> StartAsync()
     {
-        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1, version: version);
+        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1);
         return (await Governing.OfAsync(rollup), rollup.Parameters.GovernanceDelay);
     }
 }

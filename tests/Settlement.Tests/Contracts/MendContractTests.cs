@@ -13,12 +13,10 @@ namespace Cloud.Settlement.Tests.Contracts;
 [Trait("Category", "EndToEnd")]
 public sealed class MendContractTests(Anvil anvil)
 {
-    [Theory]
-    [InlineData(3)]
-    [InlineData(4)]
-    public async Task A_wrong_body_under_the_next_lock_is_mended_from_version_4_on(int version)
+    [Fact]
+    public async Task A_wrong_body_under_the_next_lock_is_mended()
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil, version: version);
+        TestRollup rollup = await TestRollup.StartAsync(anvil);
         await rollup.GoToSlotAsync(1);
         CheckpointHeader header = rollup.Header(1);
         await rollup.ProposeAsync(header, Sidecars.With(rollup.Attest(header)));
@@ -31,12 +29,6 @@ public sealed class MendContractTests(Anvil anvil)
         Assert.Equal("CheckpointMismatch", await rollup.ErrorOfAsync(Replace(1), sidecar: Sidecars.One));
         Assert.Equal("NothingToPrune", await rollup.ErrorOfAsync(RollupAbi.Prune));
         Bytes mend = RepairCalls.Mend(1, []);
-        if (version == 3)
-        {
-            Assert.Equal(RollupSteps.NoSuchFunction, await rollup.ErrorOfAsync(mend, sidecar: Sidecars.One));
-            return;
-        }
-
         byte[] stranger = await anvil.FundAsync(TestRollup.Key("stranger"));
         RollupEvent.CheckpointMended mended =
             MendOf(await rollup.SendAsync(mend, sidecar: Sidecars.One, key: stranger));
@@ -57,23 +49,15 @@ public sealed class MendContractTests(Anvil anvil)
         }
     }
 
-    [Theory]
-    [InlineData(3)]
-    [InlineData(4)]
-    public async Task An_event_names_the_blobs_that_were_posted_ahead_from_version_4_on(int version)
+    [Fact]
+    public async Task An_event_names_the_blobs_that_were_posted_ahead()
     {
-        TestRollup rollup = await StartWithPartAsync(version);
+        TestRollup rollup = await StartWithPartAsync();
         Hash256[] all = [.. Sidecars.One.VersionedHashes, .. Sidecars.Three.VersionedHashes];
 
         // Behind another contract, the transaction's calldata does not show the list either.
         rollup.IsWrapped = true;
         L1Receipt receipt = await rollup.SendAsync(Propose(rollup, 1, Sidecars.One, 1), sidecar: Sidecars.One);
-        if (version == 3)
-        {
-            Assert.IsType<RollupEvent.CheckpointProposed>(RollupEvent.Read(Assert.Single(receipt.Logs)));
-            return;
-        }
-
         RollupEvent.BlobsNamed named =
             Assert.IsType<RollupEvent.BlobsNamed>(RollupEvent.Read(receipt.LogOf("BlobsNamed")));
         Assert.Equal(CheckpointRecord.HashOfBlobs(all), named.BlobsHash);
@@ -122,13 +106,12 @@ public sealed class MendContractTests(Anvil anvil)
         Assert.Equal("BlobsNotPosted", await rollup.ErrorOfAsync(mend, sidecar: Sidecars.One));
     }
 
-    [Theory]
-    [InlineData(3, null)]
-    [InlineData(4, "BlobsNotPosted")]
-    public async Task Slot_0_cannot_name_blobs_that_nobody_has_posted_from_version_4_on(int version, string? error)
+    [Fact]
+    public async Task Slot_0_cannot_name_blobs_that_nobody_has_posted()
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1, version: version);
-        Assert.Equal(error, await rollup.ErrorOfAsync(Propose(rollup, 0, Sidecars.One, 1), sidecar: Sidecars.One));
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1);
+        Bytes proposal = Propose(rollup, 0, Sidecars.One, 1);
+        Assert.Equal("BlobsNotPosted", await rollup.ErrorOfAsync(proposal, sidecar: Sidecars.One));
     }
 
     private static RollupEvent.CheckpointMended MendOf(L1Receipt receipt) =>
@@ -147,9 +130,9 @@ public sealed class MendContractTests(Anvil anvil)
     }
 
     /// <summary>In slot 1, where three blobs were posted ahead.</summary>
-    private async Task<TestRollup> StartWithPartAsync(int version = TestRollup.Newest)
+    private async Task<TestRollup> StartWithPartAsync()
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1, version: version);
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1);
         await rollup.GoToSlotAsync(1);
         await rollup.SendAsync(RollupAbi.PostBlobs, sidecar: Sidecars.Three);
         return rollup;

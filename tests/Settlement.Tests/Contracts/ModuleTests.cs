@@ -39,6 +39,7 @@ public sealed class ModuleTests(Anvil anvil)
     }
 
     [Fact]
+    [Trait("Contract", "2")]
     public void The_rollup_has_the_functions_events_and_errors_of_version_2_but_for_the_rules_that_changed()
     {
         string[] present = [.. Entries(Artifact(RollupPart.Rollup)).Select(Describe)];
@@ -49,6 +50,7 @@ public sealed class ModuleTests(Anvil anvil)
     }
 
     [Fact]
+    [Trait("Contract", "2")]
     public async Task Every_function_answers_at_the_rollups_address_as_in_version_2()
     {
         TestRollup present = await TestRollup.DeployAsync(anvil);
@@ -180,6 +182,7 @@ public sealed class ModuleTests(Anvil anvil)
     /// The addresses of a bridge and its tokens follow from this code, and the message passer is in genesis.
     /// </summary>
     [Fact]
+    [Trait("Contract", "2")]
     public void The_code_that_rollups_in_use_depend_on_is_that_of_version_2()
     {
         TokenBridge bridge = new(Anvil.Rich, ContractVersions.Of(2));

@@ -63,6 +63,7 @@ public sealed class PrefixContractTests(Anvil anvil) : IClassFixture<Anvil>
     }
 
     [Fact]
+    [Trait("Contract", "2")]
     public async Task Version_2_invalidates_a_forged_prefix_on_the_same_accusation()
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, version: 2);

@@ -12,18 +12,15 @@ public sealed class ProposeGasTests(Anvil anvil, ITestOutputHelper output)
     /// <summary>10 transactions a second in slots of 36 s at 186 gas each. AmsterdamTests has that fork's limit.</summary>
     private const ulong Target = 67_000;
 
-    [Theory]
-    [InlineData(3)]
-    [InlineData(TestRollup.Newest)]
-    public async Task Every_propose_with_48_members_stays_within_the_target_also_the_first_and_those_with_deposits(
-        int version)
+    [Fact]
+    public async Task Every_propose_with_48_members_stays_within_the_target_also_the_first_and_those_with_deposits()
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 48, validators: 60, change: p => p with
         {
             EpochSlots = 32,
             RingSize = 128,
             ExitDelay = RollupParameters.MinExitDelay(p.SlotDuration, 32, 2, 1),
-        }, version: version);
+        });
         await rollup.SendAsync(RollupAbi.WarmRing(0, 128));
         await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 100_000, [1, 2, 3]), 5UL);
         await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 100_000, [4, 5, 6]), 7UL);

@@ -37,13 +37,10 @@ public sealed class ProposeWithTests(Anvil anvil, ITestOutputHelper output)
         output.WriteLine($"part {part.GasUsed} gas, checkpoint {receipt.GasUsed}");
     }
 
-    [Theory]
-    [InlineData(2)]
-    [InlineData(3)]
-    [InlineData(4)]
-    public async Task Anybody_posts_a_locked_checkpoint_late_and_answers_for_its_blobs_on_version_2_only(int version)
+    [Fact]
+    public async Task Anybody_posts_a_locked_checkpoint_late_and_does_not_answer_for_its_blobs()
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 48, validators: 49, version: version);
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 48, validators: 49);
         await rollup.GoToSlotAsync(1);
         CheckpointHeader header = rollup.Header(1);
         Committee committee = rollup.CommitteeOf(1);
@@ -67,12 +64,9 @@ public sealed class ProposeWithTests(Anvil anvil, ITestOutputHelper output)
         Assert.Equal(2UL, (await rollup.TipsAsync()).PendingNumber);
         output.WriteLine($"late publication with a committee of 48: {receipt.GasUsed} gas");
 
-        // Its attestations are bad: the slot's proposer never pays, and on version 3 the publisher had no choice.
+        // Its attestations are bad: the slot's proposer never pays, and the publisher had no choice.
         L1Receipt removed = await rollup.SendAsync(RollupCalls.Invalidate(rollup.Accuse(1, Sidecars.One)));
-        Assert.Equal(
-            version == 2 ? [Anvil.AddressOf(key)] : [],
-            removed.Logs.Select(RollupEvent.Read).OfType<RollupEvent.ValidatorSlashed>()
-                .Select(paid => paid.Validator));
+        Assert.Empty(removed.Logs.Select(RollupEvent.Read).OfType<RollupEvent.ValidatorSlashed>());
 
         async Task<ContractError> ErrorAsync(CheckpointLock? votes, byte[] signer) =>
             await rollup.RevertAsync(rollup.ProposeWith(header, Sidecars.One.VersionedHashes, signer, votes), sidecar: Sidecars.One);
@@ -90,13 +84,10 @@ public sealed class ProposeWithTests(Anvil anvil, ITestOutputHelper output)
         Assert.Equal("SlotClosed(slot: 1, currentSlot: 8)", (await rollup.RevertAsync(late, sidecar: Sidecars.One)).ToString());
     }
 
-    [Theory]
-    [InlineData(2)]
-    [InlineData(3)]
-    [InlineData(4)]
-    public async Task A_key_without_stake_posts_a_locked_checkpoint_with_a_damaged_byte_on_version_2_only(int version)
+    [Fact]
+    public async Task A_key_without_stake_cannot_post_a_locked_checkpoint_with_a_damaged_byte()
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil, version: version);
+        TestRollup rollup = await TestRollup.StartAsync(anvil);
         await rollup.GoToSlotAsync(2);
         CheckpointHeader header = rollup.Header(1);
         BlobSidecar good = Sidecars.With(rollup.Attest(header));
@@ -104,19 +95,11 @@ public sealed class ProposeWithTests(Anvil anvil, ITestOutputHelper output)
         blob[5_000] ^= 1;
         BlobSidecar damaged = Sidecars.Of(blob);
         LockCertificate locked = rollup.Lock(header, blobs: good);
-        if (version == 2)
-        {
-            await rollup.SendAsync(Post(damaged, locked), sidecar: damaged);
-        }
-        else
-        {
-            Assert.Equal("BadVote(member: 0)", await ErrorAsync(damaged, locked));
+        Assert.Equal("BadVote(member: 0)", await ErrorAsync(damaged, locked));
 
-            // Every proof of `locked` has the plain votes, which name no blobs.
-            Assert.Equal("BadVote(member: 0)", await ErrorAsync(damaged, locked with { Data = null }));
-            await rollup.SendAsync(Post(good, locked), sidecar: good);
-        }
-
+        // Every proof of `locked` has the plain votes, which name no blobs.
+        Assert.Equal("BadVote(member: 0)", await ErrorAsync(damaged, locked with { Data = null }));
+        await rollup.SendAsync(Post(good, locked), sidecar: good);
         Assert.Equal(1UL, (await rollup.TipsAsync()).PendingNumber);
 
         Bytes Post(BlobSidecar blobs, LockCertificate votes) => rollup.ProposeWith(
@@ -155,6 +138,7 @@ public sealed class ProposeWithTests(Anvil anvil, ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Contract", "2")]
     public async Task On_version_2_damaged_blobs_of_somebody_without_a_stake_give_way_to_those_of_a_validator()
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, version: 2);

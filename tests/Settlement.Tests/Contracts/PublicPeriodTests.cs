@@ -13,39 +13,35 @@ public sealed class PublicPeriodTests(Anvil anvil) : IClassFixture<Anvil>
 {
     private const ulong Hour = 3_600;
 
-    [Theory]
-    [InlineData(3, "ProofWindowClosed")]
-    [InlineData(TestRollup.Newest, null)]
-    public async Task Provers_that_are_away_from_Friday_night_to_Monday_can_still_prove(int version, string? error)
+    [Fact]
+    public async Task Provers_that_are_away_from_Friday_night_to_Monday_can_still_prove()
     {
-        TestRollup rollup = await StartAsync(version);
+        TestRollup rollup = await StartAsync();
         await rollup.ProposeInAsync(0);
         await anvil.GoToAsync(rollup.Parameters.GenesisTime + (63 * Hour));
 
         Bytes proof = rollup.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1));
-        Assert.Equal(error, await rollup.ErrorOfAsync(proof));
+        Assert.Null(await rollup.ErrorOfAsync(proof));
     }
 
-    [Theory]
-    [InlineData(3, false)]
-    [InlineData(TestRollup.Newest, true)]
-    public async Task A_forced_withdrawal_on_the_seventh_day_and_a_pause_end_before_a_change(int version, bool isInTime)
+    [Fact]
+    public async Task A_forced_withdrawal_on_the_seventh_day_and_a_pause_end_before_a_change()
     {
-        TestRollup rollup = await StartAsync(version);
+        TestRollup rollup = await StartAsync();
         Governing owner = await Governing.OfAsync(rollup);
         ScheduledChange change = await owner.ScheduleAsync(new GovernedChange.SetGuardian(default));
         GovernanceState state = await owner.StateAsync();
 
         await anvil.GoToAsync(state.Time + (7 * 24 * Hour) + state.ExitTime + state.MaxPause);
         Assert.Equal(
-            isInTime ? "TimelockUnexpectedOperationState" : null, await owner.ErrorAsync(owner.Execution(change)));
+            "TimelockUnexpectedOperationState", await owner.ErrorAsync(owner.Execution(change)));
     }
 
     [Fact]
     public async Task The_standby_can_take_over_before_a_late_prover_holds_the_owners_changes_back()
     {
         TestProvers standby = await TestProvers.DeployAsync(anvil, "standby");
-        TestRollup rollup = await StartAsync(TestRollup.Newest, standby.Verifier);
+        TestRollup rollup = await StartAsync(standby.Verifier);
         await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []), 1UL);
         await rollup.ProposeInAsync(0);
 
@@ -57,10 +53,10 @@ public sealed class PublicPeriodTests(Anvil anvil) : IClassFixture<Anvil>
         Assert.False(await rollup.IsAsync("usersCanLeave"));
     }
 
-    private Task<TestRollup> StartAsync(int version, Address standby = default)
+    private Task<TestRollup> StartAsync(Address standby = default)
     {
-        RollupPlan plan = RollupPlan.On(TimeSpan.FromSeconds(12)) with { CommitteeSize = 1, Version = (ulong)version };
-        return TestRollup.StartAsync(anvil, committee: 1, change: Public, version: version);
+        RollupPlan plan = RollupPlan.On(TimeSpan.FromSeconds(12)) with { CommitteeSize = 1 };
+        return TestRollup.StartAsync(anvil, committee: 1, change: Public);
 
         RollupParameters Public(RollupParameters given) => plan.For(l1ChainId: 1)
             .ParametersFrom(GovernanceText.Instant(given.GenesisTime), given.Verifier) with

@@ -71,17 +71,14 @@ public sealed class RegistryTests(Anvil anvil)
         Assert.Equal(Status.Active, await StatusAsync(rollup, key));
     }
 
-    [Theory]
-    [InlineData(2, true)]
-    [InlineData(3, false)]
-    [InlineData(4, false)]
-    public async Task A_stranger_with_the_stake_joins_version_2_but_not_version_3(int version, bool joins)
+    [Fact]
+    public async Task A_stranger_with_the_stake_cannot_join()
     {
-        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1, version: version);
+        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1);
         (byte[] payer, byte[] key) = (await StrangerAsync(), TestRollup.Key("new"));
         Bytes registration = Registration(rollup, key, Anvil.Rich);
-        Assert.Equal(joins, (await anvil.SendAsync(payer, rollup.Address, registration, Ether)).Succeeded);
-        Assert.Equal(joins ? Status.Active : Status.None, await StatusAsync(rollup, key));
+        Assert.False((await anvil.SendAsync(payer, rollup.Address, registration, Ether)).Succeeded);
+        Assert.Equal(Status.None, await StatusAsync(rollup, key));
     }
 
     [Fact]

@@ -30,12 +30,10 @@ public sealed class RepaymentTests(Anvil anvil)
 
     private Address Validator => Anvil.AddressOf(_rollup.ValidatorKeys[0]);
 
-    [Theory]
-    [InlineData(3)]
-    [InlineData(TestRollup.Newest)]
-    public async Task A_prover_that_only_approves_gets_its_cost_and_an_idle_one_nothing(int version)
+    [Fact]
+    public async Task A_prover_that_only_approves_gets_its_cost_and_an_idle_one_nothing()
     {
-        await StartAsync(version);
+        await StartAsync();
         Address[] provers = [.. _rollup.ProverKeys.Select(static key => Anvil.AddressOf(key))];
         await SetBalanceAsync(provers[0], Ether);
         Assert.Equal(2, await KeepAsync(_treasury, payee: provers[2]));
@@ -134,9 +132,9 @@ public sealed class RepaymentTests(Anvil anvil)
 
     private static byte[] NewKey() => TestRollup.Key($"{Guid.NewGuid()}");
 
-    private async Task StartAsync(int version = TestRollup.Newest)
+    private async Task StartAsync()
     {
-        _rollup = await TestRollup.StartAsync(anvil, validators: 5, version: version);
+        _rollup = await TestRollup.StartAsync(anvil, validators: 5);
         _treasury = (await anvil.SendAsync(null, TreasuryCalls.Creation(_rollup.Address, _owner, FeeTerms.Default, [])))
             .ContractAddress!.Value;
     }

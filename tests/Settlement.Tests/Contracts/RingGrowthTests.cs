@@ -63,14 +63,12 @@ public sealed class RingGrowthTests(Anvil anvil)
         Assert.Equal(4UL, await rollup.NumberAsync("proofWindow"));
     }
 
-    [Theory]
-    [InlineData(3, "WrongCode")]
-    [InlineData(4, null)]
-    public async Task Only_from_version_4_can_the_proof_window_outgrow_the_ring(int version, string? error)
+    [Fact]
+    public async Task The_proof_window_can_outgrow_the_ring()
     {
-        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1, version: version);
-        Address code = await Upgrades.DeployCoreAsync(rollup, rollup.Parameters.WithProofWindow(10), version);
-        Assert.Equal(error, await rollup.GovernorErrorAsync(Upgrade(code, version < 4 ? default : Grow(16))));
+        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1);
+        Address code = await Upgrades.DeployCoreAsync(rollup, rollup.Parameters.WithProofWindow(10));
+        Assert.Null(await rollup.GovernorErrorAsync(Upgrade(code, Grow(16))));
     }
 
     private static Bytes Grow(ulong formerSize) => ByName.Rollup("growRing", formerSize);

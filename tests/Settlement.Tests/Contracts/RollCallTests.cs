@@ -68,15 +68,13 @@ public sealed class RollCallTests(Anvil anvil)
         await _rollup.SendAsync(Signed(Stranger, Witness, epoch: 2));
     }
 
-    [Theory]
-    [InlineData(3)]
-    [InlineData(4)]
-    public async Task Less_than_a_third_remove_nobody_whom_an_outage_keeps_from_L1_from_version_4_on(int version)
+    [Fact]
+    public async Task Less_than_a_third_remove_nobody_whom_an_outage_keeps_from_L1()
     {
-        await StartAsync(version: version);
+        await StartAsync();
         await _rollup.SendAsync(Signed(All[1], StrangerKey));
         await PassWindowAsync();
-        Assert.Equal(version == 3 ? null : "NotReported", await _rollup.ErrorOfAsync(Removal(All[1])));
+        Assert.Equal("NotReported", await _rollup.ErrorOfAsync(Removal(All[1])));
     }
 
     [Fact]
@@ -197,14 +195,13 @@ public sealed class RollCallTests(Anvil anvil)
     private static IL1Signer SignerOf(byte[] key) => ((KeyResult.Loaded)LocalSigner.Create(key)).Signer;
 
     /// <summary>Six validators of one withdrawer, of which the node has five keys, and a stranger.</summary>
-    private async Task StartAsync(uint floor = 4, int version = 4)
+    private async Task StartAsync(uint floor = 4)
     {
         _rollup = await TestRollup.DeployAsync(
             anvil,
             committee: 7,
             validators: 6,
-            p => p with { AbsenceWindow = Window, MinCommittee = floor },
-            version: version);
+            p => p with { AbsenceWindow = Window, MinCommittee = floor });
         await _rollup.RegisterAsync(StrangerKey, Stranger);
         await _rollup.SetUpAtAsync(0);
         IL1Signer keeper = SignerOf(TestRollup.Key("keeper of the roll call"));

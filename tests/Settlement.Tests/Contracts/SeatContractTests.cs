@@ -16,32 +16,16 @@ public sealed class SeatContractTests(Anvil anvil)
     private static readonly byte[] PayerKey = TestRollup.Key("payer");
     private static readonly Address Payer = Anvil.AddressOf(PayerKey);
 
-    [Theory]
-    [InlineData(3)]
-    [InlineData(4)]
-    public async Task A_payer_can_be_limited_to_its_seats_from_version_4_on(int version)
+    [Fact]
+    public async Task A_payer_can_be_limited_to_its_seats()
     {
-        TestRollup rollup = await StartAsync(version);
+        TestRollup rollup = await StartAsync();
         await rollup.GovernAsync(Admit(Payer));
         Bytes seats = RollupSteps.Call("setSeats", new AbiTuple().Add(Payer).Add(2UL));
-        if (version == 3)
-        {
-            Assert.Equal(RollupSteps.NoSuchFunction, await rollup.GovernorErrorAsync(seats));
-        }
-        else
-        {
-            L1Log changed = (await rollup.GovernAsync(seats)).LogOf("SeatsChanged");
-            Assert.Equal((Payer.AsTopic(), (byte)2), (changed.Topics[1], changed.Data.Span[^1]));
-        }
-
+        L1Log changed = (await rollup.GovernAsync(seats)).LogOf("SeatsChanged");
+        Assert.Equal((Payer.AsTopic(), (byte)2), (changed.Topics[1], changed.Data.Span[^1]));
         await PayAsync(rollup, TestRollup.Key("first"));
         await PayAsync(rollup, TestRollup.Key("second"));
-        if (version == 3)
-        {
-            await PayAsync(rollup, TestRollup.Key("third"));
-            return;
-        }
-
         Assert.Equal("NotAdmitted", await RefusalAsync(rollup, TestRollup.Key("third")));
         Assert.Equal(new byte[32], (await anvil.CallAsync(SeatsOf(rollup))).ToArray());
     }
@@ -72,15 +56,13 @@ public sealed class SeatContractTests(Anvil anvil)
         Assert.Equal("NotAdmitted", await RefusalAsync(rollup, TestRollup.Key("first")));
     }
 
-    [Theory]
-    [InlineData(3)]
-    [InlineData(4)]
-    public async Task The_owner_registers_no_validator_without_its_delay_from_version_4_on(int version)
+    [Fact]
+    public async Task The_owner_registers_no_validator_without_its_delay()
     {
         TestRollup rollup =
-            await TestRollup.StartAsync(anvil, committee: 1, change: p => p with { Owner = Payer }, version: version);
+            await TestRollup.StartAsync(anvil, committee: 1, change: p => p with { Owner = Payer });
         Bytes query = RollupSteps.Call("mayRegister", new AbiTuple().Add(Payer).Add(rollup.Address));
-        Assert.Equal(version == 3 ? 1 : 0, (await anvil.CallAsync(new L1Call(rollup.Address, query))).Span[^1]);
+        Assert.Equal(0, (await anvil.CallAsync(new L1Call(rollup.Address, query))).Span[^1]);
     }
 
     [Fact]
@@ -94,43 +76,27 @@ public sealed class SeatContractTests(Anvil anvil)
         Assert.Equal(1, (await anvil.CallAsync(SeatsOf(rollup))).Span[^1]);
     }
 
-    [Theory]
-    [InlineData(3)]
-    [InlineData(4)]
-    public async Task A_stranger_cannot_replay_the_registration_of_a_key_that_has_left_from_version_4_on(int version)
+    [Fact]
+    public async Task A_stranger_cannot_replay_the_registration_of_a_key_that_has_left()
     {
-        TestRollup rollup = await StartAsync(version);
+        TestRollup rollup = await StartAsync();
         byte[] key = rollup.ValidatorKeys[0];
         Address validator = Anvil.AddressOf(key);
         await rollup.SendAsync(RollupAbi.RequestExit(validator));
         await rollup.GovernAsync(Admit(validator));
         await rollup.SendAsync(RollupAbi.WithdrawStake(validator));
-        if (version == 3)
-        {
-            await PayAsync(rollup, key);
-            return;
-        }
-
         Assert.Equal("RegistrationReplayed", await RefusalAsync(rollup, key));
         await rollup.SendAsync(rollup.Registration(key), rollup.Parameters.Stake, key: await anvil.FundAsync(key));
     }
 
-    [Theory]
-    [InlineData(3)]
-    [InlineData(4)]
-    public async Task The_owner_ejects_a_validator_of_a_stalled_chain_with_its_stake_from_version_4_on(int version)
+    [Fact]
+    public async Task The_owner_ejects_a_validator_of_a_stalled_chain_with_its_stake()
     {
-        TestRollup rollup = await StartAsync(version);
+        TestRollup rollup = await StartAsync();
         Address validator = Anvil.AddressOf(rollup.ValidatorKeys[0]);
         await rollup.SendAsync(RollupCalls.Deposit(Payer, 30_000, []));
         await rollup.GovernAsync(Admit(validator));
         Assert.False(await rollup.IsAsync("usersCanLeave"));
-        if (version == 3)
-        {
-            Assert.Equal(RollupSteps.NoSuchFunction, await rollup.GovernorErrorAsync(Eject(validator)));
-            return;
-        }
-
         Assert.Equal("OnlyGovernor", await rollup.ErrorOfAsync(Eject(validator)));
         L1Receipt receipt = await rollup.GovernAsync(Eject(validator));
         Assert.Equal(validator.AsTopic(), receipt.LogOf("ValidatorEjected").Topics[1]);
@@ -179,9 +145,9 @@ public sealed class SeatContractTests(Anvil anvil)
         (await rollup.RevertAsync(rollup.Registration(key), rollup.Parameters.Stake, key: PayerKey)).Name;
 
     /// <summary>Before genesis, with two validators of which a committee needs one.</summary>
-    private async Task<TestRollup> StartAsync(int version = TestRollup.Newest)
+    private async Task<TestRollup> StartAsync()
     {
         await anvil.FundAsync(PayerKey);
-        return await TestRollup.DeployAsync(anvil, committee: 2, version: version);
+        return await TestRollup.DeployAsync(anvil, committee: 2);
     }
 }

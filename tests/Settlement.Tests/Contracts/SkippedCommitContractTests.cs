@@ -15,18 +15,10 @@ public sealed class SkippedCommitContractTests(Anvil anvil)
 {
     private static readonly byte[] Member = TestRollup.Key("validator 0");
 
-    [Theory]
-    [InlineData(3)]
-    [InlineData(4)]
-    public async Task To_commit_a_chunk_and_skip_it_costs_stake_from_version_4_on(int version)
+    [Fact]
+    public async Task To_commit_a_chunk_and_skip_it_costs_stake()
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil, version: version);
-        if (version == 3)
-        {
-            Assert.Equal(RollupSteps.NoSuchFunction, await rollup.ErrorOfAsync(Slash(rollup, 5, 2)));
-            return;
-        }
-
+        TestRollup rollup = await TestRollup.StartAsync(anvil);
         L1Receipt receipt = await rollup.SendAsync(Slash(rollup, 5, 2));
         RollupEvent.ValidatorSlashed slashed =
             Assert.Single(receipt.Logs.Select(RollupEvent.Read).OfType<RollupEvent.ValidatorSlashed>());

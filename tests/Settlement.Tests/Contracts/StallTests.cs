@@ -16,15 +16,12 @@ public sealed class StallTests(Anvil anvil)
     private const ulong Day = 24 * 3600;
 
     [Theory]
-    [InlineData(3, 20 * Day, 10 * Day)]
-    [InlineData(4, 20 * Day, 2 * Day)]
-    [InlineData(4, 2 * Day, Day)]
-    public async Task A_message_may_be_late_by_half_of_the_spare_delay_and_from_version_4_on_by_two_days_at_most(
-        int version, ulong spare, ulong slack)
+    [InlineData(20 * Day, 2 * Day)]
+    [InlineData(2 * Day, Day)]
+    public async Task A_message_may_be_late_by_half_of_the_spare_delay_and_by_two_days_at_most(ulong spare, ulong slack)
     {
         TestRollup rollup = await TestRollup.StartAsync(
-            anvil, committee: 1, change: p => p with { GovernanceDelay = p.MinGovernanceDelay + spare },
-            version: version);
+            anvil, committee: 1, change: p => p with { GovernanceDelay = p.MinGovernanceDelay + spare });
         await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []));
         RollupParameters p = rollup.Parameters;
         ulong last = p.GenesisTime + p.SlotDuration + p.ProvingTime + slack;
@@ -70,21 +67,14 @@ public sealed class StallTests(Anvil anvil)
         Assert.Null(await rollup.ErrorOfAsync(RollupAbi.AnnounceClose));
     }
 
-    [Theory]
-    [InlineData(3)]
-    [InlineData(4)]
-    public async Task A_chain_can_prove_after_a_long_halt_of_L1_before_a_stranger_ends_it_from_version_4_on(int version)
+    [Fact]
+    public async Task A_chain_can_prove_after_a_long_halt_of_L1_before_a_stranger_ends_it()
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1, version: version);
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1);
         await rollup.ProposeInAsync(0);
         await rollup.ProveTipAsync();
         await anvil.WaitAsync(rollup.Parameters.CloseDelay);
-        Assert.Equal(version == 3 ? null : "NotAnnounced", await rollup.ErrorOfAsync(RollupAbi.Close));
-        if (version == 3)
-        {
-            return;
-        }
-
+        Assert.Equal("NotAnnounced", await rollup.ErrorOfAsync(RollupAbi.Close));
         await rollup.SendAsync(RollupAbi.AnnounceClose);
         await rollup.SetUpAsync();
         await rollup.ProposeInAsync((ulong)await rollup.NumberAsync("currentSlot") + 1);

@@ -21,32 +21,21 @@ public sealed class TakeOverTests(Anvil anvil)
     private TestRollup _rollup = null!;
     private TestProvers _standby = null!;
 
-    [Theory]
-    [InlineData(3)]
-    [InlineData(4)]
-    public async Task Lost_provers_and_one_wei_end_a_chain_of_version_3_and_the_standby_saves_one_of_version_4(
-        int version)
+    [Fact]
+    public async Task The_standby_saves_a_chain_whose_provers_are_lost_while_one_wei_waits()
     {
-        await StartAsync(version);
+        await StartAsync();
         await _rollup.ProposeInAsync(0);
         await _rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []), 1UL);
         await _rollup.GoToSlotAsync(25);
         Bytes replacement = ByName.Rollup("setVerifier", _standby.Verifier);
         Assert.Equal("UsersCannotLeave", await _rollup.GovernorErrorAsync(replacement));
         Bytes proof = await _standby.ProofAsync(_rollup);
-        if (version == 3)
-        {
-            Assert.Equal("ProofRefused", await _rollup.ErrorOfAsync(proof));
-        }
-        else
-        {
-            await _rollup.SendAsync(proof);
-        }
-
+        await _rollup.SendAsync(proof);
         await anvil.GoToAsync(_rollup.Parameters.GenesisTime + CloseDelay);
-        Assert.Equal(version == 3 ? null : "ChainAlive", await _rollup.ErrorOfAsync(RollupAbi.Close));
+        Assert.Equal("ChainAlive", await _rollup.ErrorOfAsync(RollupAbi.Close));
         Bytes payout = ByName.Rollup("releasePayouts", 1);
-        Assert.Equal(version == 3 ? "NotProven" : null, await _rollup.ErrorOfAsync(payout));
+        Assert.Null(await _rollup.ErrorOfAsync(payout));
     }
 
     [Fact]
@@ -207,10 +196,10 @@ public sealed class TakeOverTests(Anvil anvil)
 
     private Task<bool> IsDueAsync() => _rollup.IsAsync("standby", word: 1);
 
-    private async Task StartAsync(int version = TestRollup.Newest)
+    private async Task StartAsync()
     {
         _standby = await TestProvers.DeployAsync(anvil, "standby");
-        _rollup = await TestRollup.StartAsync(anvil, committee: 1, version: version, change: p =>
+        _rollup = await TestRollup.StartAsync(anvil, committee: 1, change: p =>
             p.WithProofWindow(10) with
             {
                 Standby = _standby.Verifier,

@@ -18,27 +18,21 @@ public sealed class WithdrawalDeliveryTests(Anvil anvil)
     // Reverts with 262,144 bytes.
     private const string Verbose = "0x620400005ffd";
 
-    [Theory]
-    [InlineData(2, false)]
-    [InlineData(3, true)]
-    [InlineData(4, true)]
-    public async Task The_gas_limit_is_a_minimum_from_version_3_on(int version, bool isPaid)
+    [Fact]
+    public async Task The_gas_limit_is_a_minimum()
     {
-        TestPortal portal = await TestPortal.StartAsync(anvil, version);
+        TestPortal portal = await TestPortal.StartAsync(anvil);
         Withdrawal withdrawal = TestPortal.Of(0, await portal.AccountAsync("costly", Costly), 10);
         await portal.MatureAsync(withdrawal);
 
-        Assert.Equal(isPaid, (await anvil.SendAsync(portal.Address, PortalCalls.Deliver(withdrawal))).Succeeded);
-        Assert.Equal(isPaid ? 10UL : 0UL, await portal.BalanceAsync(withdrawal.Target));
+        Assert.True((await anvil.SendAsync(portal.Address, PortalCalls.Deliver(withdrawal))).Succeeded);
+        Assert.Equal(10UL, await portal.BalanceAsync(withdrawal.Target));
     }
 
-    [Theory]
-    [InlineData(2, true)]
-    [InlineData(3, false)]
-    [InlineData(4, false)]
-    public async Task A_sender_takes_a_withdrawal_from_a_willing_receiver_in_version_2_only(int version, bool isTaken)
+    [Fact]
+    public async Task A_sender_cannot_take_a_withdrawal_from_a_willing_receiver()
     {
-        TestPortal portal = await TestPortal.StartAsync(anvil, version);
+        TestPortal portal = await TestPortal.StartAsync(anvil);
         Withdrawal withdrawal = TestPortal.Of(0, await portal.AccountAsync("receiver"), 10);
         Address other = await portal.AccountAsync("other");
         await portal.MatureAsync(withdrawal);
@@ -47,8 +41,8 @@ public sealed class WithdrawalDeliveryTests(Anvil anvil)
         await anvil.SendAsync(portal.Address, PortalCalls.Redirect(withdrawal, other));
         await anvil.SendAsync(portal.Address, PortalCalls.Deliver(withdrawal));
 
-        Assert.Equal(isTaken ? 10UL : 0UL, await portal.BalanceAsync(other));
-        Assert.Equal(isTaken ? 0UL : 10UL, await portal.BalanceAsync(withdrawal.Target));
+        Assert.Equal(0UL, await portal.BalanceAsync(other));
+        Assert.Equal(10UL, await portal.BalanceAsync(withdrawal.Target));
     }
 
     [Fact]

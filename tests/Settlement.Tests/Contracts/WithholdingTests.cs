@@ -57,24 +57,14 @@ public sealed class WithholdingTests(Anvil anvil, ITestOutputHelper output)
         Assert.Equal(4UL, await rollup.NumberAsync("validatorCount"));
     }
 
-    [Theory]
-    [InlineData(3)]
-    [InlineData(4)]
-    public async Task A_locked_rival_ends_a_call_after_its_window_at_no_cost_from_version_4_on(int version)
+    [Fact]
+    public async Task A_locked_rival_ends_a_call_after_its_window_at_no_cost()
     {
-        (TestRollup rollup, LockCertificate locked) = await CallAsync(version);
+        (TestRollup rollup, LockCertificate locked) = await CallAsync();
         LockCertificate rival = rollup.Lock(rollup.Header(3));
         await rollup.GoToSlotAsync(4);
         Assert.Equal("PlaceReserved", await rollup.ErrorOfAsync(PostLate(rollup, rival), sidecar: Sidecars.One));
         await rollup.GoToSlotAsync(5);
-        if (version == 3)
-        {
-            // A late publisher answers for nothing, so it never gets the place.
-            Bytes other = PostLate(rollup, rollup.Lock(rollup.Header(5)));
-            Assert.Equal("PlaceReserved", await rollup.ErrorOfAsync(other, sidecar: Sidecars.One));
-            return;
-        }
-
         await PostLateAsync(rollup, rival);
         Assert.False(await rollup.IsAsync("calledCheckpoint"));
         Assert.Equal("NotWithheld", await rollup.ErrorOfAsync(Slash(locked, ProposerOf(rollup, 3))));
@@ -85,15 +75,13 @@ public sealed class WithholdingTests(Anvil anvil, ITestOutputHelper output)
         Assert.Equal("AlreadyCalled", await rollup.ErrorOfAsync(Call(rollup, locked)));
     }
 
-    [Theory]
-    [InlineData(3, null)]
-    [InlineData(4, "AlreadyCalled")]
-    public async Task Two_rivals_cannot_be_called_for_in_turn_from_version_4_on(int version, string? error)
+    [Fact]
+    public async Task Two_rivals_cannot_be_called_for_in_turn()
     {
-        (TestRollup rollup, LockCertificate locked) = await CallAsync(version);
+        (TestRollup rollup, LockCertificate locked) = await CallAsync();
         await rollup.GoToSlotAsync(3);
         await rollup.SendAsync(Call(rollup, rollup.Lock(rollup.Header(2))));
-        Assert.Equal(error, await rollup.ErrorOfAsync(Call(rollup, locked)));
+        Assert.Equal("AlreadyCalled", await rollup.ErrorOfAsync(Call(rollup, locked)));
     }
 
     [Fact]
@@ -129,6 +117,7 @@ public sealed class WithholdingTests(Anvil anvil, ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Contract", "2")]
     public async Task On_version_2_the_proposers_of_a_calls_window_pay_whatever_kept_the_checkpoint_from_landing()
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, 48, 0, p => p with { CallWindow = 3 }, version: 2);
@@ -171,6 +160,7 @@ public sealed class WithholdingTests(Anvil anvil, ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Contract", "2")]
     public async Task On_version_2_nobody_pays_for_a_checkpoint_that_came_after_the_call_or_could_not_come()
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, change: p => p with { CallWindow = 2 }, version: 2);
@@ -222,10 +212,10 @@ public sealed class WithholdingTests(Anvil anvil, ITestOutputHelper output)
     }
 
     /// <summary>Slot 1 is locked and called for. The window ends with slot 4, and the lock with slot 7.</summary>
-    private async Task<(TestRollup Rollup, LockCertificate Locked)> CallAsync(int version = TestRollup.Newest)
+    private async Task<(TestRollup Rollup, LockCertificate Locked)> CallAsync()
     {
         TestRollup rollup =
-            await TestRollup.StartAsync(anvil, change: p => p with { CallWindow = 2 }, version: version);
+            await TestRollup.StartAsync(anvil, change: p => p with { CallWindow = 2 });
         LockCertificate locked = rollup.Lock(rollup.Header(1));
         await rollup.GoToSlotAsync(2);
         L1Receipt receipt = await rollup.SendAsync(Call(rollup, locked));

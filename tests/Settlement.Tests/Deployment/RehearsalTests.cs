@@ -20,8 +20,8 @@ public sealed class RehearsalTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData(2, true)]
-    [InlineData(3, false)]
+    [InlineData(2, true, Traits = ["Contract", "2"])]
+    [InlineData(3, false, Traits = ["Contract", "3"])]
     public async Task A_signature_from_another_L1_is_evidence_only_in_version_2(int version, bool isEvidence)
     {
         await using Anvil mainnet = await Anvil.StartAsync();

@@ -136,6 +136,7 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Contract", "3")]
     public async Task A_deployment_whose_record_names_no_version_is_finished_as_version_3()
     {
         await Assert.ThrowsAsync<OperationCanceledException>(() => DeployAsync(

@@ -39,6 +39,7 @@ public sealed class RunningGateTests(Anvil anvil)
     }
 
     [Fact]
+    [Trait("Contract", "3")]
     public async Task Version_3_needs_its_upgrade_before_second_provers()
     {
         OpenPoint? point = await FindAsync(await TestRollup.StartAsync(anvil, 4, version: 3), "second-provers");

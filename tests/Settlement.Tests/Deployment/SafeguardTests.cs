@@ -61,6 +61,7 @@ public sealed class SafeguardTests
     }
 
     [Fact]
+    [Trait("Contract", "3")]
     public void A_deployment_of_version_3_keeps_its_periods_and_has_no_council()
     {
         RollupPlan begun = Mainnet with { Version = 3 };

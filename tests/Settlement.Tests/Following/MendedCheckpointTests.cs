@@ -217,7 +217,7 @@ public sealed class MendedCheckpointTests(Anvil anvil) : IClassFixture<Anvil>, I
     }
 
     [Theory]
-    [InlineData(3, false)]
+    [InlineData(3, false, Traits = ["Contract", "3"])]
     [InlineData(4, true)]
     public async Task A_list_of_blobs_that_only_its_sender_knows_is_in_an_event_from_version_4(int version, bool isRead)
     {

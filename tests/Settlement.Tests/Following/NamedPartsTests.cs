@@ -15,6 +15,7 @@ namespace Cloud.Settlement.Tests.Following;
 /// <summary>A proposer names further blobs beside the one blob that has its attested checkpoint.</summary>
 [Collection(OwnAnvilCollection.Name)]
 [Trait("Category", "EndToEnd")]
+[Trait("Contract", "3")]
 public sealed class NamedPartsTests(Anvil anvil) : IClassFixture<Anvil>, IDisposable
 {
     private readonly TemporaryFolder _folder = new();

@@ -17,6 +17,7 @@ namespace Cloud.Settlement.Tests.Following;
 /// <remarks>The contract is of version 3, whose events do not name the blobs.</remarks>
 [Collection(OwnAnvilCollection.Name)]
 [Trait("Category", "EndToEnd")]
+[Trait("Contract", "3")]
 public sealed class WrappedPostingTests(Anvil anvil) : IClassFixture<Anvil>, IAsyncLifetime
 {
     // Two epochs of 32 blocks, and one to spare.

@@ -171,6 +171,7 @@ public sealed class ForkSwitchTests(Anvil anvil)
     }
 
     [Fact]
+    [Trait("Contract", "2")]
     public async Task A_rollup_of_version_2_has_the_rules_of_its_genesis_for_ever()
     {
         TestRollup old = await TestRollup.DeployAsync(anvil, committee: 1, version: 2);

@@ -64,6 +64,7 @@ public sealed class GovernCommandTests(Anvil anvil) : IClassFixture<Anvil>
     }
 
     [Fact]
+    [Trait("Contract", "2")]
     public async Task Bad_input_is_refused_by_name_before_anything_is_paid()
     {
         GovernanceState state = await (await StartAsync()).StateAsync();

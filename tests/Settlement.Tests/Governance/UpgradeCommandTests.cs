@@ -14,6 +14,7 @@ namespace Cloud.Settlement.Tests.Governance;
 /// <summary><c>cloud govern upgrade</c> on a rollup of version 3.</summary>
 [Collection(OwnAnvilCollection.Name)]
 [Trait("Category", "EndToEnd")]
+[Trait("Contract", "3")]
 public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
 {
     private const string Upgrade = "upgrade --chain-id 4242";

@@ -277,6 +277,7 @@ public sealed class BacklogPosterTests
     }
 
     [Fact]
+    [Trait("Contract", "2")]
     public async Task On_version_2_late_checkpoints_go_one_by_one_and_a_timely_one_follows_them()
     {
         await using BacklogScene scene = await BacklogScene.StartAsync(version: 2);

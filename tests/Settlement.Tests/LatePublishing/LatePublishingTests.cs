@@ -105,8 +105,8 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
     }
 
     [Theory]
-    [InlineData(2)]
-    [InlineData(3)]
+    [InlineData(2, Traits = ["Contract", "2"])]
+    [InlineData(TestRollup.Newest)]
     public async Task Anybody_posts_a_locked_checkpoint_that_the_next_proposer_has_not_posted_either(int version)
     {
         await StartAsync(version, committee: 4);
@@ -205,6 +205,7 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
     }
 
     [Fact]
+    [Trait("Contract", "2")]
     public async Task On_version_2_blobs_that_a_validator_signs_replace_a_strangers_wrong_ones()
     {
         await StartAsync(version: 2, committee: 4);
@@ -281,6 +282,7 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
     }
 
     [Fact]
+    [Trait("Contract", "2")]
     public async Task On_version_2_a_group_that_withholds_a_locked_checkpoint_pays_without_any_command()
     {
         await StartAsync(version: 2);
@@ -303,6 +305,7 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
     }
 
     [Fact]
+    [Trait("Contract", "2")]
     public async Task On_version_2_an_installation_with_validators_makes_no_call_and_slashes_only_others()
     {
         await StartAsync(version: 2);

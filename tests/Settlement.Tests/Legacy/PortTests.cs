@@ -57,8 +57,8 @@ public sealed class PortTests
 
     /// <summary>A new version that changes a contract must leave the older ones their code.</summary>
     [Theory]
-    [InlineData(2, "*Bridge*.2.json")]
-    [InlineData(3, "*.3.json")]
+    [InlineData(2, "*Bridge*.2.json", Traits = ["Contract", "2"])]
+    [InlineData(3, "*.3.json", Traits = ["Contract", "3"])]
     public void A_version_has_the_code_that_was_released(int version, string pattern)
     {
         string[] names =

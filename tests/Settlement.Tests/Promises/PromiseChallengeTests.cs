@@ -51,8 +51,8 @@ public sealed class PromiseChallengeTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(3)]
+    [InlineData(1, Traits = ["Contract", "1"])]
+    [InlineData(3, Traits = ["Contract", "3"])]
     [InlineData(TestRollup.Newest)]
     public async Task A_second_certificate_costs_what_the_status_and_the_dry_run_say_and_only_once(int version)
     {
@@ -146,7 +146,7 @@ public sealed class PromiseChallengeTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(3)]
+    [InlineData(3, Traits = ["Contract", "3"])]
     [InlineData(4)]
     public async Task A_committed_proof_slashes_who_commits_twice_and_from_version_4_who_skips(int version)
     {

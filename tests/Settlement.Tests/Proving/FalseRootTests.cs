@@ -38,6 +38,7 @@ public sealed class FalseRootTests(Anvil anvil) : IClassFixture<Anvil>, IDisposa
     public void Dispose() => _scene?.Dispose();
 
     [Fact]
+    [Trait("Contract", "2")]
     public async Task On_version_2_one_proposer_and_the_prover_keys_empty_the_portal()
     {
         await StartAsync(version: 2, attesters: 0);
@@ -90,6 +91,7 @@ public sealed class FalseRootTests(Anvil anvil) : IClassFixture<Anvil>, IDisposa
     }
 
     [Fact]
+    [Trait("Contract", "3")]
     public async Task One_honest_prover_stops_a_quorum_with_enough_provers_and_the_user_is_paid_after_the_close()
     {
         await StartAsync(version: 3, attesters: 3);

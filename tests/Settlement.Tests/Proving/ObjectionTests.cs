@@ -100,7 +100,7 @@ public sealed class ObjectionTests(Anvil anvil) : IClassFixture<Anvil>
     [Theory]
     [InlineData("attestations", 4, HaltCause.Refuted)]
     [InlineData("folder", 4, HaltCause.LocalFault)]
-    [InlineData("root", 3, HaltCause.Refuted)]
+    [InlineData("root", 3, HaltCause.Refuted, Traits = ["Contract", "3"])]
     public async Task Nobody_objects_to_bad_attestations_for_a_local_fault_or_on_version_3(
         string fault, int version, HaltCause cause)
     {

@@ -13,8 +13,8 @@ namespace Cloud.Settlement.Tests.Proving;
 public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
 {
     [Theory]
-    [InlineData(2)]
-    [InlineData(3)]
+    [InlineData(2, Traits = ["Contract", "2"])]
+    [InlineData(3, Traits = ["Contract", "3"])]
     [Trait("Category", "Long")]
     public async Task Two_processes_prove_an_epoch_with_a_shared_folder_on_version_2_and_with_L1_alone_on_3(int version)
     {

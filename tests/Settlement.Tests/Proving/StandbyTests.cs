@@ -118,7 +118,7 @@ public sealed class StandbyTests(Anvil anvil) : IClassFixture<Anvil>
     }
 
     [Theory]
-    [InlineData(3)]
+    [InlineData(3, Traits = ["Contract", "3"])]
     [InlineData(4)]
     public async Task Running_provers_go_on_when_an_upgrade_or_the_owner_changes_the_verifier_in_an_epoch(int version)
     {

@@ -25,7 +25,7 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData("root", 3, 0)]
+    [InlineData("root", 3, 0, Traits = ["Contract", "3"])]
     [InlineData("root", 4, 1)]
     [InlineData("body", 4, 0)]
     [InlineData("attestations", 4, 0)]

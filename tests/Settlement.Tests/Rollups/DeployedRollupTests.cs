@@ -24,6 +24,7 @@ public sealed class DeployedRollupTests(Anvil anvil)
     }
 
     [Fact]
+    [Trait("Contract", "1")]
     public async Task A_rollup_of_version_1_is_followed_by_its_own_rules()
     {
         CancellationToken cancel = TestContext.Current.CancellationToken;
@@ -51,8 +52,8 @@ public sealed class DeployedRollupTests(Anvil anvil)
     }
 
     [Theory]
-    [InlineData(2)]
-    [InlineData(3)]
+    [InlineData(2, Traits = ["Contract", "2"])]
+    [InlineData(TestRollup.Newest)]
     public async Task A_rollup_with_a_portal_takes_deposits_and_checkpoints_is_proven_and_is_followed(int version)
     {
         CancellationToken cancel = TestContext.Current.CancellationToken;

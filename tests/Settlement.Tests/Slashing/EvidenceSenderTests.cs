@@ -56,7 +56,7 @@ public sealed class EvidenceSenderTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(2)]
+    [InlineData(2, Traits = ["Contract", "2"])]
     [InlineData(TestRollup.Newest)]
     public async Task A_denied_lock_vote_is_not_sent_because_only_earlier_releases_sign_entries(int version)
     {
@@ -161,6 +161,7 @@ public sealed class EvidenceSenderTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Contract", "3")]
     public async Task Version_3_refuses_a_skipped_commit_and_its_keeper_sends_none()
     {
         Follow(await TestRollup.DeployAsync(_anvil, version: 3));

@@ -130,6 +130,7 @@ public sealed class FalseEventTests(Anvil anvil)
     }
 
     [Fact]
+    [Trait("Contract", "2")]
     public async Task On_version_2_a_spare_on_the_same_host_shows_a_call_that_was_left_out_but_cannot_replay_it()
     {
         (TestRollup rollup, WatcherOptions options) = await StartAsync(version: 2);

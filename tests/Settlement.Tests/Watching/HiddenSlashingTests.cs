@@ -35,8 +35,8 @@ public sealed class HiddenSlashingTests(Anvil anvil) : IDisposable
     }
 
     [Theory]
-    [InlineData(2)]
-    [InlineData(3)]
+    [InlineData(2, Traits = ["Contract", "2"])]
+    [InlineData(TestRollup.Newest)]
     public async Task A_slashing_whose_event_is_hidden_is_told_also_after_a_restart(int version)
     {
         await StartAsync(version);

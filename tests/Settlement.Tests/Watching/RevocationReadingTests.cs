@@ -18,7 +18,7 @@ public sealed class RevocationReadingTests(Anvil anvil) : IClassFixture<Anvil>
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData(3, true)]
+    [InlineData(3, true, Traits = ["Contract", "3"])]
     [InlineData(4, false)]
     public async Task Only_an_older_contract_may_give_no_list(int version, bool isRead)
     {

@@ -295,8 +295,8 @@ public sealed class RollupWatcherTests(Anvil anvil)
     }
 
     [Theory]
-    [InlineData(3, 40)]
-    [InlineData(2, 0)]
+    [InlineData(TestRollup.Newest, 40)]
+    [InlineData(2, 0, Traits = ["Contract", "2"])]
     public async Task A_call_that_is_left_out_before_the_start_is_found(int version, int blocksAfter)
     {
         (TestRollup rollup, WatcherOptions options) = await StartAsync(version);

@@ -265,7 +265,7 @@ public sealed class BuildingScenarios
     });
 
     [Theory]
-    [InlineData(2)]
+    [InlineData(2, Traits = ["Contract", "2"])]
     [InlineData(4)]
     public void Case_32_Without_sign_offs_in_time_the_proposer_gives_up_by_name_and_the_slot_lands_later(int version) =>
         PipelineTest.Run(

@@ -82,7 +82,7 @@ public sealed class HaltScenarios
         Four);
 
     [Theory]
-    [InlineData(2)]
+    [InlineData(2, Traits = ["Contract", "2"])]
     [InlineData(4)]
     public void Two_members_vote_to_lock_and_the_others_hear_of_it_much_later(int version) => PipelineTest.Run(
         static async pipeline =>
@@ -201,6 +201,7 @@ public sealed class HaltScenarios
         One);
 
     [Fact]
+    [Trait("Contract", "3")]
     public void On_version_3_a_checkpoint_that_is_held_back_gets_no_child_while_its_body_can_be_wrong() =>
         PipelineTest.Run(
             static async pipeline =>

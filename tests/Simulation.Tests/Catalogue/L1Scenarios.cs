@@ -70,6 +70,7 @@ public sealed class L1Scenarios
     [Theory]
     [InlineData(AttestationVerdict.Insufficient)]
     [InlineData(AttestationVerdict.Incorrect)]
+    [Trait("Contract", "1")]
     public void Case_15_and_16_On_version_1_a_bad_checkpoint_goes_in_the_L1_block_of_the_next_good_one(
         AttestationVerdict verdict) => PipelineTest.Run(async pipeline =>
     {
@@ -98,6 +99,7 @@ public sealed class L1Scenarios
     }, Version1);
 
     [Fact]
+    [Trait("Contract", "1")]
     public void Case_17_On_version_1_two_invalid_checkpoints_go_by_one_number() => PipelineTest.Run(async pipeline =>
     {
         pipeline.Load(12);
@@ -123,6 +125,7 @@ public sealed class L1Scenarios
     [Theory]
     [InlineData(AttestationVerdict.Insufficient)]
     [InlineData(AttestationVerdict.Valid)]
+    [Trait("Contract", "1")]
     public void Case_18_19_and_47_On_version_1_the_earliest_bad_checkpoint_is_removed_and_its_slots_are_lost(
         AttestationVerdict verdict) => PipelineTest.Run(async pipeline =>
     {

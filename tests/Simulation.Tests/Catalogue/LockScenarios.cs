@@ -176,6 +176,7 @@ public sealed class LockScenarios
         new PipelineSetup { L1 = new SimulatedL1Options { Lost = 1 } });
 
     [Fact]
+    [Trait("Contract", "1")]
     public void Where_a_lock_obliges_to_nothing_nobody_is_accused_of_passing_one_by() => PipelineTest.Run(
         async pipeline =>
         {

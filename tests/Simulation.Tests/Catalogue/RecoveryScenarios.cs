@@ -147,6 +147,7 @@ public sealed class RecoveryScenarios
     [Theory]
     [InlineData(TimingProfile.Continuous)]
     [InlineData(TimingProfile.Pipelined)]
+    [Trait("Contract", "1")]
     public void Case_11_and_13_On_version_1_a_slot_that_is_not_posted_is_pruned_with_the_one_above_it(
         TimingProfile profile) => PipelineTest.Run(
         async pipeline =>
@@ -219,6 +220,7 @@ public sealed class RecoveryScenarios
         });
 
     [Fact]
+    [Trait("Contract", "1")]
     public void On_version_1_a_checkpoint_that_never_lands_costs_two_slots_and_the_next_one_lands() => PipelineTest.Run(
         async pipeline =>
         {
@@ -242,7 +244,7 @@ public sealed class RecoveryScenarios
         new PipelineSetup { ContractVersion = 1 });
 
     [Theory]
-    [InlineData(2)]
+    [InlineData(2, Traits = ["Contract", "2"])]
     [InlineData(4)]
     public void Case_12_Chunks_that_their_proposer_does_not_propose_are_adopted(int version) => PipelineTest.Run(
         async pipeline =>

@@ -27,6 +27,7 @@ public sealed class ReorgScenarios
 
     /// <summary>Only version 2 takes stake for that.</summary>
     [Fact]
+    [Trait("Contract", "2")]
     public void Restored_keys_do_not_skip_a_forgotten_lock_that_a_reorganisation_brings_into_its_window() =>
         PipelineTest.Run(RestoreAndReorganiseAsync, Version2);
 
@@ -56,8 +57,8 @@ public sealed class ReorgScenarios
         Setup);
 
     [Theory]
-    [InlineData(false, 2)]
-    [InlineData(true, 2)]
+    [InlineData(false, 2, Traits = ["Contract", "2"])]
+    [InlineData(true, 2, Traits = ["Contract", "2"])]
     [InlineData(false, 4)]
     [InlineData(true, 4)]
     public void A_lock_is_void_once_another_deposit_has_settled_in_the_place_of_its_own(bool restarts, int version) =>
@@ -237,6 +238,7 @@ public sealed class ReorgScenarios
         new PipelineSetup { L1 = Setup.L1 });
 
     [Fact]
+    [Trait("Contract", "2")]
     public void On_version_2_a_deposit_that_is_mined_again_costs_no_promise() =>
         PipelineTest.Run(MineDepositAgainAsync, Version2);
 
@@ -280,7 +282,7 @@ public sealed class ReorgScenarios
     }
 
     [Theory]
-    [InlineData(3, false)]
+    [InlineData(3, false, Traits = ["Contract", "3"])]
     [InlineData(4, true)]
     public void A_call_for_lost_data_holds_the_chain_for_its_window_and_on_version_3_for_longer(
         int version, bool goesOn) => PipelineTest.Run(

@@ -20,7 +20,7 @@ public sealed class SilentQuorumScenarios
     };
 
     [Theory]
-    [InlineData(SimulatedTransport.Local, false, 2)]
+    [InlineData(SimulatedTransport.Local, false, 2, Traits = ["Contract", "2"])]
     [InlineData(SimulatedTransport.Local, false, 4)]
     [InlineData(SimulatedTransport.Local, true, 4)]
     [InlineData(SimulatedTransport.Clustered, false, 4)]

@@ -20,7 +20,7 @@ public sealed class SkippedCommitScenarios
     [InlineData(4, false, false, true)]
     [InlineData(4, true, false, true)]
     [InlineData(4, false, true, false)]
-    [InlineData(3, false, false, true)]
+    [InlineData(3, false, false, true, Traits = ["Contract", "3"])]
     public void A_follower_has_the_evidence_whichever_comes_first_but_none_for_a_stand_in(
         int version, bool skipsFirst, bool isStandIn, bool isFound) => PipelineTest.Run(
         async pipeline =>

@@ -134,6 +134,7 @@ public sealed class SlotScenarios
         });
 
     [Fact]
+    [Trait("Contract", "1")]
     public void Seed_5_On_version_1_a_slot_without_proposals_or_a_publication_is_cleaned_up() => PipelineTest.Run(
         async pipeline =>
         {

@@ -13,13 +13,14 @@ public sealed class SeededRunTests
 
     [Theory]
     [InlineData(4, 1, 78)]
-    [InlineData(3, 79, 84)]
-    [InlineData(2, 85, 96)]
-    [InlineData(1, 97, 100)]
+    [InlineData(3, 79, 84, Traits = ["Contract", "3"])]
+    [InlineData(2, 85, 96, Traits = ["Contract", "2"])]
+    [InlineData(1, 97, 100, Traits = ["Contract", "1"])]
     public void No_invariant_breaks_in_a_hundred_seeds_with_all_faults(int version, ulong from, ulong through) =>
         Assert.Empty(Failures(from, through, Setup.WithAllFaults() with { ContractVersion = version }, 1));
 
     [Fact]
+    [Trait("Contract", "3")]
     public void No_invariant_breaks_on_version_3_where_sign_offs_wait_for_another_operators_posting()
     {
         PipelineSetup setup = PipelineSetup.ForSeeds().On(SimulatedTransport.Peers).WithAllFaults();
