@@ -4,8 +4,8 @@
 
 usage() {
   cat <<'TEXT'
-Usage: ./test.sh [quick|slow|all|unit|lint|conformance|sim|model|e2e|bench|long] [--filter CLASS_OR_METHOD]
-                 [--no-build] [--require-tools]
+Usage: ./test.sh [quick|slow|all|unit|lint|conformance|sim|model|e2e|bench|older|long]
+                 [--filter CLASS_OR_METHOD] [--no-build] [--require-tools]
 
   quick         the fast tests, some simulator seeds, and one chain from a transaction to its proof (default)
   slow          the rest of all
@@ -18,7 +18,8 @@ Usage: ./test.sh [quick|slow|all|unit|lint|conformance|sim|model|e2e|bench|long]
   sim           the deterministic simulator
   model         the model of the voting rules in Spin, and weakened rules planted in their class
   e2e           tests with real processes: contracts on anvil, whole systems, a browser; the contracts' invariants
-  bench         the short form of every benchmark and drill; slow and all leave out the drills
+  bench         the short form of every benchmark and drill
+  older         the suites of the older contract versions, which the groups above include
   long          whole-system tests that take minutes each; the other groups have them only with --filter
 
   --filter TEXT xunit's method filter with wildcards, such as '*Timetable*'; only projects that match are built and run
@@ -31,7 +32,7 @@ TEXT
 group='' filter='' build=yes require_tools=no
 while [ $# -gt 0 ]; do
   case $1 in
-    quick|slow|all|unit|lint|conformance|sim|model|e2e|bench|long) group=$1 ;;
+    quick|slow|all|unit|lint|conformance|sim|model|e2e|bench|older|long) group=$1 ;;
     --filter) [ $# -ge 2 ] || fail "--filter needs a value" "see ./test.sh --help"; filter=$2; shift ;;
     --no-build) build=no ;;
     --require-tools) require_tools=yes ;;
@@ -100,6 +101,7 @@ case $group in
   conformance) traits=(-trait Category=Conformance) ;;
   sim) traits=(-trait Category=Simulation) ;;
   e2e) traits=(-trait Category=EndToEnd) ;;
+  older) traits=(-trait Contract=1 -trait Contract=2 -trait Contract=3) ;;
   long) traits=(-trait Category=Long) ;;
 esac
 selection=()
@@ -153,13 +155,6 @@ run_chaos() {
   tests/driven/run.sh dotnet "$(program Load)" chaos --seeds 6,11,18 --without large-calldata standing-veto
 }
 
-# The drills would add a quarter of an hour of CPU to CI, so only their own group has them.
-run_short() {
-  local without=(--without-drills)
-  [ "$group" != bench ] || without=()
-  bench/short.sh ${compiled:+--precompiled} "${without[@]}"
-}
-
 # run_check NAME: a linter, a type checker, the contracts' invariants, a model, or the tests of a TypeScript folder.
 run_check() {
   # ESLint cannot use TypeScript 7 yet, so its folder has an older compiler.
@@ -188,7 +183,7 @@ run_check() {
     prover-long) node_tests clients/prover tests/long "$root/tests/driven/run.sh" ;;
     dashboard-browser) node_tests dashboard tests/browser ;;
     chaos) run_chaos ;;
-    short-runs) run_short ;;
+    short-runs) bench/short.sh ${compiled:+--precompiled} ;;
     packages) node_tests tests/packages . ;;
     *) fail "unknown check: $1" "add it to run_check" ;;
   esac
@@ -259,7 +254,7 @@ busy_lane=(Host.Tests Cli.Tests Grains.Tests dashboard-browser Traffic.Tests)
 quiet_lane=(Gateway.Tests Testing.Tests packages)
 
 # All other jobs give way, and form one queue. The longest come first, so that no core is idle at the end.
-queue=(chaos Host.Tests-driven short-runs Settlement.Tests {Cli,Testing,Gateway}.Tests-driven Simulation.Tests
+queue=(Host.Tests-driven short-runs chaos Settlement.Tests {Cli,Testing,Gateway}.Tests-driven Simulation.Tests
   Execution.Tests eslint model Protocol.Tests weakenings invariants Differential.Tests Replica.Tests dashboard)
 for name in "${jobs[@]}"; do
   [[ " ${busy_lane[*]} ${quiet_lane[*]} " == *" $name "* ]] || queue+=("$name")

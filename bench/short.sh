@@ -1,12 +1,10 @@
 #!/usr/bin/env bash
-# short.sh [--precompiled] [--without-drills] [NAME...]: runs the short form of every benchmark and drill, as the last
+# short.sh [--precompiled] [NAME...]: runs the short form of every benchmark and drill, as the last
 # build left them. It shows that they work, and measures nothing. The last line is: N passed, N failed
 . "$(dirname "${BASH_SOURCE[0]}")/../scripts/common.sh"
 
 built=$root/artifacts/bin
 if [ "${1:-}" = --precompiled ]; then built=$root/artifacts/precompiled; shift; fi
-drills=yes
-if [ "${1:-}" = --without-drills ]; then drills=no; shift; fi
 chosen=" $* " passed=0 failed=0 port=${SHORT_PORT:-8700}
 bench=(dotnet "$built/Bench/${configuration,,}/Cloud.Bench.dll")
 load=(dotnet "$built/Load/${configuration,,}/Cloud.Load.dll")
@@ -49,20 +47,18 @@ run age "$driven" "${load[@]}" age --short --blocks 1000 --checkpoints 100 --acc
 run load "$driven" "${load[@]}" pipeline --validators 4 --tps 10 --slot 6 --seconds 6
 
 # Each of these takes a minute or two of CPU. ./test.sh runs the chaos drill as a job of its own.
-if [ $drills = yes ]; then
-  run absence "$driven" "${load[@]}" governance absence
-  run builder "$driven" "${load[@]}" builder --validators 4 --times 1 --tps 50
-  run committee "$driven" "${load[@]}" committee --validators 4 --exits 1 --slot 6
-  run forks "$driven" "${load[@]}" governance forks
-  run kills "$driven" "${load[@]}" kills --kills 1 --tps 5
-  run operators "$driven" "${load[@]}" operators --short --faults none --tps 4 --seconds 4
-  run outage "$driven" "${load[@]}" outage --seconds 18 --tps 5
-  run overload "$driven" "${load[@]}" overload --validators 4 --best 10 --seconds 12
-  run quiet-rollup "$driven" "${load[@]}" quiet
-  run rollups "$driven" "${load[@]}" rollups --rollups 2 --seconds 4 --pause 2 --tps 0 --port "$port"
-  run silos "$driven" "${load[@]}" silos --silos 2 --kills 1 --failovers 1 --every 6 --tps 5 --port "$port"
-  run tenants "$driven" "${load[@]}" tenants --short --port "$port"
-fi
+run absence "$driven" "${load[@]}" governance absence
+run builder "$driven" "${load[@]}" builder --validators 4 --times 1 --tps 50
+run committee "$driven" "${load[@]}" committee --validators 4 --exits 1 --slot 6
+run forks "$driven" "${load[@]}" governance forks
+run kills "$driven" "${load[@]}" kills --kills 1 --tps 5
+run operators "$driven" "${load[@]}" operators --short --faults none --tps 4 --seconds 4
+run outage "$driven" "${load[@]}" outage --seconds 18 --tps 5
+run overload "$driven" "${load[@]}" overload --validators 4 --best 10 --seconds 12
+run quiet-rollup "$driven" "${load[@]}" quiet
+run rollups "$driven" "${load[@]}" rollups --rollups 2 --seconds 4 --pause 2 --tps 0 --port "$port"
+run silos "$driven" "${load[@]}" silos --silos 2 --kills 1 --failovers 1 --every 6 --tps 5 --port "$port"
+run tenants "$driven" "${load[@]}" tenants --short --port "$port"
 
 [ $failed -gt 0 ] || rm -rf "$TMPDIR"
 echo "$passed passed, $failed failed"
