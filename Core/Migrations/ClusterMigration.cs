@@ -9,8 +9,9 @@ internal static class ClusterMigration
 {
     private static readonly (string Name, Func<ClusterStates, Action<double>, CancellationToken, Task> Run)[] Steps =
     [
-        ("moving the slashing-protection records", LedgersStep.RunAsync),
+        ("naming the rollup in the slashing-protection records", LedgersStep.NameAsync),
         ("naming the rollup in the evidence", EvidenceStep.RunAsync),
+        ("moving the slashing-protection records into the table", LedgersStep.TabulateAsync),
     ];
 
     /// <param name="cluster">The database.</param>

@@ -40,6 +40,10 @@ public sealed record LedgerState
     public SigningWatermarks ToWatermarks() => new(
         Watermarks[0], Watermarks[1], Watermarks[2], Watermarks[3], Watermarks[4], Watermarks[5], Watermarks.Length > 6 ? Watermarks[6] : 0, Watermarks.Length > 7 ? Watermarks[7] : 0);
 
+    /// <summary>The same behind watermarks that allow no slot, for a place from which the record has moved.</summary>
+    /// <returns>A record with which nobody signs.</returns>
+    public LedgerState Closed() => this with { Watermarks = [.. Enumerable.Repeat(ulong.MaxValue, 8), .. Watermarks] };
+
     /// <summary>Sets the watermarks.</summary>
     /// <param name="watermarks">The watermarks.</param>
     public void Set(in SigningWatermarks watermarks) =>

@@ -68,6 +68,9 @@ internal sealed partial class ClusterGuard(
     /// <param name="loss">What the read lacks although the store had it; null for nothing.</param>
     internal Task VerifyAsync(Loss? loss) => UpdateAsync(null, loss);
 
+    /// <summary>Stores that signatures up to now may be lost, so that the keys sit out.</summary>
+    internal Task NoteLossAsync(string what) => VerifyAsync(new Loss(what, Now));
+
     internal Task<ClusterRecord> ReadAsync() => UpdateAsync(null, null);
 
     /// <summary>Writes the record with this process in it.</summary>

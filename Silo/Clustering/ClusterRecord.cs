@@ -72,6 +72,7 @@ internal sealed record ClusterRecord
     internal ClusterRecord AtLeast(ClusterRecord other) => this with
     {
         Format = Math.Max(Format, other.Format),
+        IsMigrating = IsMigrating || Format < other.Format,
         Writes = Math.Max(Writes, other.Writes),
         SignFrom = Math.Max(SignFrom, other.SignFrom),
         Lease = other.Writes > Writes && other.Lease.Term is not "" ? other.Lease : Lease,

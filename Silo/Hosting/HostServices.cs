@@ -59,7 +59,7 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
         IServiceCollection services = builder.Services;
         AddLogging(builder);
         services.AddSingleton(Options.Create(silo));
-        services.AddSingleton(Parts.Time);
+        services.AddSingleton(Parts.Time).AddSingleton(Parts.Deployment);
         node.AddTo(builder, silo);
         peering.AddTo(services, node.Role.DependsOnPeers);
         blockBuilder?.AddTo(services, node.Replica);

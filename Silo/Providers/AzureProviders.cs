@@ -32,7 +32,7 @@ internal static class AzureProviders
         });
         silo.Services.AddSingleton<ILogStore>(new AzureLogStore(blobs));
         silo.Services.AddSingleton(new AzureLedgerTable(tables));
-        return silo.AddClusterState(StatesOf)
+        return silo.AddClusterState(MarkedStatesOf)
             .AddAzureBlobGrainStorageAsDefault(storage => storage.BlobServiceClient = blobs);
     }
 
@@ -50,6 +50,15 @@ internal static class AzureProviders
         return await storage.BlobServiceClient!.GetBlobContainerClient(storage.ContainerName)
             .GetBlobsAsync(BlobTraits.None, BlobStates.None, Prefix, token)
             .Select(static blob => blob.Name[Prefix.Length..^".json".Length]).ToListAsync(token).ConfigureAwait(false);
+    }
+
+    private static MarkedLedgers MarkedStatesOf(IServiceProvider services)
+    {
+        ClusterGuard? guard = services.GetService<ClusterGuard>();
+        return new MarkedLedgers(
+            StatesOf(services),
+            services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage),
+            what => guard?.NoteLossAsync(what) ?? Task.CompletedTask);
     }
 
     /// <summary>Clients of an account: by the process's managed identity where its URL is given, such as https://NAME.blob.core.windows.net; by the keys in a connection string, as Azurite has one.</summary>

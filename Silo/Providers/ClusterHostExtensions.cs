@@ -1,4 +1,5 @@
 using Cloud.Consensus.Settings;
+using Cloud.Deployment.Folders;
 using Cloud.Duties;
 using Cloud.Migrations;
 using Cloud.Migrations.Clusters;
@@ -78,14 +79,17 @@ public static partial class ClusterHostExtensions
 
     private static Task MigrateAsync(IServiceProvider services, SiloOptions options, CancellationToken token)
     {
-        IGrainStorage provider = services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage);
+        bool isAzure = options.GrainStorage == GrainStorageKind.Azure;
+        RollupDeployment deployment = services.GetRequiredService<RollupDeployment>();
         ClusterStates states = new(
-            services.GetRequiredService<RollupSettings>().Context.Rollup,
-            provider,
-            options.GrainStorage == GrainStorageKind.Azure ? AzureProviders.StatesOf(services) : provider,
-            ending => options.GrainStorage == GrainStorageKind.Azure
+            deployment.Genesis.Rollup,
+            deployment.Contract,
+            services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage),
+            isAzure ? AzureProviders.StatesOf(services) : null,
+            ending => isAzure
                 ? AzureProviders.ListLedgersAsync(services, ending)
-                : PostgreSqlProviders.ListLedgersAsync(services, options, ending));
+                : PostgreSqlProviders.ListLedgersAsync(services, options, ending),
+            services.GetRequiredService<ClusterGuard>().NoteLossAsync);
         ILogger logger = services.GetRequiredService<ILogger<ClusterPulse>>();
         return ClusterMigration.RunAsync(states, line => LogMigration(logger, line), token);
     }

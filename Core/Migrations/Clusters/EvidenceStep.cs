@@ -10,6 +10,11 @@ internal static class EvidenceStep
 {
     internal static async Task RunAsync(ClusterStates cluster, Action<double> progress, CancellationToken token)
     {
+        if (!cluster.BeganInFormat1)
+        {
+            return;
+        }
+
         progress(0);
         GrainId named = GrainId.Create("slasher", GrainKeys.Of(cluster.Rollup));
         (GrainState<SlasherState> old, GrainState<SlasherState> moved) = (new(), new());

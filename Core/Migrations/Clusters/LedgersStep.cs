@@ -6,67 +6,73 @@ using Orleans.Storage;
 
 namespace Cloud.Migrations.Clusters;
 
-/// <summary>Moves each slashing-protection record to where this release keeps it.</summary>
+/// <summary>Moves slashing-protection records to where this release keeps them.</summary>
 /// <remarks>
-/// The keys of format 1 name no rollup. On Azure a record is a blob up to format 3, and later until its key signs. A
-/// move adds the new record and then closes the old one, so a crash between them loses nothing.
+/// A move closes the old record and then adds the new one, both on a condition. So the versions of a record form one
+/// line, also while a process of an earlier release still signs.
 /// </remarks>
 internal static class LedgersStep
 {
-    /// <summary>Releases before format 4 read no format number. They sign nothing below these watermarks.</summary>
-    private static readonly ulong[] Closed = [.. Enumerable.Repeat(ulong.MaxValue, 8)];
+    // An earlier release signs a few times a second, and each of its writes makes one attempt fail.
+    private const int Attempts = 16;
 
-    // A conflict means that another process has added or closed the record, and each happens once.
-    private const int Attempts = 4;
-
-    internal static async Task RunAsync(ClusterStates cluster, Action<double> progress, CancellationToken token)
+    /// <summary>The keys of format 1 name no rollup.</summary>
+    internal static async Task NameAsync(ClusterStates cluster, Action<double> progress, CancellationToken token)
     {
-        // Keys that name the rollup are longer. They come first, since their records are newer.
-        string[] keys = [.. (await cluster.ListLedgers(token)).OrderByDescending(static key => key.Length)];
+        List<string> keys = cluster.BeganInFormat1 ? await cluster.ListLedgers(token) : [];
         foreach ((int done, string key) in keys.Index())
         {
-            progress((double)done / keys.Length);
-            string named =
-                Address.TryParse(key, null, out Address validator) ? GrainKeys.Of(cluster.Rollup, validator) : key;
-            bool isOwn = GrainKeys.TryReadValidator(named, out Address rollup, out _) && rollup == cluster.Rollup;
-            if (isOwn && (named != key || cluster.Ledgers != cluster.Provider))
+            progress((double)done / keys.Count);
+            if (Address.TryParse(key, null, out Address validator))
             {
-                await MoveAsync(cluster, GrainId.Create("validator", key), GrainId.Create("validator", named));
+                await MoveAsync(cluster, key, cluster.Provider, GrainKeys.Of(cluster.Rollup, validator));
             }
         }
     }
 
-    private static async Task MoveAsync(ClusterStates cluster, GrainId from, GrainId to)
+    /// <summary>On Azure a record is a blob up to format 3, and later until its key signs.</summary>
+    internal static async Task TabulateAsync(ClusterStates cluster, Action<double> progress, CancellationToken token)
     {
-        // The record that this run has added. Any other may hold newer signatures, and is never replaced.
-        GrainState<LedgerState>? added = null;
+        List<string> keys = cluster.Table is null ? [] : await cluster.ListLedgers(token);
+        foreach ((int done, string key) in keys.Index())
+        {
+            progress((double)done / keys.Count);
+            if (GrainKeys.TryReadValidator(key, out Address rollup, out _) && rollup == cluster.Rollup)
+            {
+                await MoveAsync(cluster, key, cluster.Table!, key);
+            }
+        }
+    }
+
+    private static async Task MoveAsync(ClusterStates cluster, string oldKey, IGrainStorage target, string newKey)
+    {
+        (GrainId from, GrainId to) = (GrainId.Create("validator", oldKey), GrainId.Create("validator", newKey));
         for (int attempt = 1; ; attempt++)
         {
-            (GrainState<LedgerState> old, GrainState<LedgerState> moved) = (new(), added ?? new());
+            (GrainState<LedgerState> old, GrainState<LedgerState> moved) = (new(), new());
             await cluster.Provider.ReadStateAsync(GrainStates.Ledger, from, old);
-
-            // A closed record without a new one may be stale. A key without a record sits out, which is safe.
-            if (!old.RecordExists || old.State!.Watermarks[0] == ulong.MaxValue)
+            await target.ReadStateAsync(GrainStates.Ledger, to, moved);
+            if (!old.RecordExists || moved.RecordExists)
             {
                 return;
             }
 
+            ulong[] watermarks = [.. old.State!.Watermarks.SkipWhile(static slot => slot == ulong.MaxValue)];
+            moved.State = old.State with { Watermarks = watermarks };
             try
             {
-                if (added is null)
+                if (watermarks.Length < old.State.Watermarks.Length)
                 {
-                    await cluster.Ledgers.ReadStateAsync(GrainStates.Ledger, to, moved);
+                    // An interrupted move looks the same as a new record that was lost, with all that was signed since.
+                    await cluster.OnLoss($"the record of {newKey} was closed, and its successor is missing");
+                }
+                else
+                {
+                    old.State = old.State.Closed();
+                    await cluster.Provider.WriteStateAsync(GrainStates.Ledger, from, old);
                 }
 
-                if (added is not null || !moved.RecordExists)
-                {
-                    moved.State = old.State;
-                    await cluster.Ledgers.WriteStateAsync(GrainStates.Ledger, to, moved);
-                    added = moved;
-                }
-
-                old.State = old.State with { Watermarks = [.. Closed, .. old.State.Watermarks] };
-                await cluster.Provider.WriteStateAsync(GrainStates.Ledger, from, old);
+                await target.WriteStateAsync(GrainStates.Ledger, to, moved);
                 return;
             }
             catch (InconsistentStateException) when (attempt < Attempts)

@@ -1,7 +1,9 @@
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
+using Cloud.L1.Contracts;
 using Cloud.Migrations;
+using Cloud.Migrations.Clusters;
 using Cloud.Protocol.Primitives;
 using Cloud.Silo;
 using Cloud.Silo.Providers;
@@ -30,7 +32,7 @@ public sealed class AzureClusterTests
         using IHost two = await StartAsync(connection, token);
         Assert.Equal(2, (await one.Services.GetRequiredService<IGrainFactory>().GetGrain<IManagementGrain>(0).GetHosts(onlyActive: true, token)).Count);
 
-        GrainId grain = GrainId.Create("validator", "one");
+        GrainId grain = GrainId.Create("validator", GrainKeys.Of(default(Address), Address.Parse($"0x{1:x40}")));
         GrainState<LedgerState> written = new(new LedgerState { Watermarks = [1, 2, 3, 4, 5, 6] });
         await StorageOf(one).WriteStateAsync(GrainStates.Ledger, grain, written);
         GrainState<LedgerState> read = new();
@@ -42,10 +44,14 @@ public sealed class AzureClusterTests
         IGrainStorage provider = one.Services.GetRequiredKeyedService<IGrainStorage>(ClusterStorage);
         GrainId key = GrainId.Create("validator", GrainKeys.Of(default(Address), default(Address)));
         await provider.WriteStateAsync(GrainStates.Ledger, key, new GrainState<LedgerState>(written.State));
-        await ClusterMigration.RunAsync(
-            new(default, provider, StorageOf(one), ending => AzureProviders.ListLedgersAsync(one.Services, ending)),
-            static _ => { },
-            token);
+        ClusterStates states = new(
+            default,
+            ContractVersions.Newest,
+            provider,
+            AzureProviders.StatesOf(one.Services),
+            ending => AzureProviders.ListLedgersAsync(one.Services, ending),
+            static what => throw new InvalidOperationException(what));
+        await ClusterMigration.RunAsync(states, static _ => { }, token);
         await StorageOf(two).ReadStateAsync(GrainStates.Ledger, key, read);
         Assert.Equal(written.State.Watermarks, read.State.Watermarks);
 

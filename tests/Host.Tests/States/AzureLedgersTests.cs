@@ -77,14 +77,18 @@ public sealed class AzureLedgersTests(AzureLedgersTests.Account account) : IClas
     }
 
     [Fact]
-    public async Task A_row_that_is_gone_reads_as_no_record_and_refuses_the_write_of_one_who_had_it()
+    public async Task A_row_that_is_gone_is_reported_once_as_a_loss()
     {
-        GrainState<LedgerState> held = await WriteAsync(Open(), 0, times: 3);
+        List<string> losses = [];
+        MarkedLedgers silo = new(Open(), account.Blobs, what => Task.Run(() => losses.Add(what)));
+        GrainState<LedgerState> held = await WriteAsync(silo, 0, times: 3);
+        Assert.Empty(losses);
         await new TableClient(account.Connection, "ledgers").DeleteEntityAsync(
             _rollup.ToString(), Address.Zero.ToString(), cancellationToken: TestContext.Current.CancellationToken);
-        await Assert.ThrowsAsync<InconsistentStateException>(() => Open().WriteStateAsync(Ledger, IdOf(0), held));
-        await Open().ReadStateAsync(Ledger, IdOf(0), held);
-        Assert.Equal((false, 0UL), (held.RecordExists, held.State!.Writes));
+        await Assert.ThrowsAsync<InconsistentStateException>(() => silo.WriteStateAsync(Ledger, IdOf(0), held));
+        await ReadAsync(silo, 0);
+        await WriteAsync(silo, 0, times: 1);
+        Assert.Equal([$"the table has no record of {IdOf(0).Key}"], losses);
     }
 
     [Fact]
@@ -117,14 +121,14 @@ public sealed class AzureLedgersTests(AzureLedgersTests.Account account) : IClas
     private GrainId IdOf(int member) =>
         GrainId.Create("validator", GrainKeys.Of(_rollup, new Address([.. new byte[19], (byte)member])));
 
-    private async Task<GrainState<LedgerState>> ReadAsync(AzureLedgers storage, int member)
+    private async Task<GrainState<LedgerState>> ReadAsync(IGrainStorage storage, int member)
     {
         GrainState<LedgerState> state = new(new LedgerState());
         await storage.ReadStateAsync(Ledger, IdOf(member), state);
         return state;
     }
 
-    private async Task<GrainState<LedgerState>> WriteAsync(AzureLedgers silo, int member, int times)
+    private async Task<GrainState<LedgerState>> WriteAsync(IGrainStorage silo, int member, int times)
     {
         GrainState<LedgerState> state = await ReadAsync(silo, member);
         for (int write = 0; write < times; write++)

@@ -2,6 +2,8 @@ using Cloud.Grains.Faults;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
+using Cloud.L1.Contracts;
+using Cloud.Legacy;
 using Cloud.Migrations;
 using Cloud.Migrations.Clusters;
 using Cloud.Protocol.Messages;
@@ -25,6 +27,7 @@ public sealed class ClusterMigrationTests : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cluster-states").FullName;
     private readonly ServiceProvider _services = new ServiceCollection().AddSerializer().BuildServiceProvider();
+    private readonly List<string> _losses = [];
     private readonly LmdbGrainStorage _provider;
     private readonly LmdbGrainStorage _table;
 
@@ -42,15 +45,21 @@ public sealed class ClusterMigrationTests : IDisposable
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
     public async Task A_run_that_dies_at_any_write_is_finished_and_the_earlier_release_then_signs_nothing(int writes)
     {
         await SignAsync(_provider, Unnamed, slot: 9);
         GrainState<SlasherState> evidence = new(new() { Oldest = 5 });
         await _provider.WriteStateAsync(GrainStates.Faults, GrainId.Create("slasher", "rollup"), evidence);
 
+        int done = 0;
         await Assert.ThrowsAsync<IOException>(
-            () => MigrateAsync(() => writes-- == 0 ? throw new IOException("killed") : Task.CompletedTask));
+            () => MigrateAsync(() => done++ == writes ? throw new IOException("killed") : Task.CompletedTask));
         await MigrateAsync();
+
+        // These two writes add a record after the old one was closed.
+        Assert.Equal(writes is 1 or 4 ? 1 : 0, _losses.Count);
 
         LedgerState moved = (await ReadAsync(_table, Named)).State!;
         Assert.Equal((new SigningWatermarks(7, 7, 7, 7, 7, 7), 9UL), (moved.ToWatermarks(), moved.Signed[0].Slot));
@@ -84,29 +93,18 @@ public sealed class ClusterMigrationTests : IDisposable
     {
         await SignAsync(_provider, Named, slot: 9);
         int writes = 0;
-        await MigrateAsync(() => ++writes == 2 ? SignAsync(_provider, Named, slot: 10) : Task.CompletedTask);
+        await MigrateAsync(() => ++writes == 1 ? SignAsync(_provider, Named, slot: 10) : Task.CompletedTask);
         Assert.Equal(10UL, (await ReadAsync(_table, Named)).State!.Signed[0].Slot);
     }
 
     [Fact]
-    public async Task The_newer_of_two_records_is_moved_and_that_of_another_rollup_is_left_alone()
+    public async Task The_records_of_another_rollup_in_the_same_database_are_left_alone()
     {
         await SignAsync(_provider, Unnamed, slot: 9);
-        await SignAsync(_provider, Named, slot: 12);
         await SignAsync(_provider, Foreign, slot: 3);
-        await MigrateAsync();
-        Assert.Equal(12UL, (await ReadAsync(_table, Named)).State!.Signed[0].Slot);
+        await MigrateAsync(contract: ContractVersions.Newest);
+        Assert.Equal(7UL, (await ReadAsync(_provider, Unnamed)).State!.Watermarks[0]);
         Assert.Equal(7UL, (await ReadAsync(_provider, Foreign)).State!.Watermarks[0]);
-        Assert.False((await ReadAsync(_table, Foreign)).RecordExists);
-    }
-
-    [Fact]
-    public async Task A_closed_record_does_not_replace_a_lost_one_because_the_key_may_have_signed_since()
-    {
-        await SignAsync(_provider, Named, slot: 9);
-        await MigrateAsync();
-        await _table.ClearStateAsync(GrainStates.Ledger, Named, await ReadAsync(_table, Named));
-        await MigrateAsync();
         Assert.False((await ReadAsync(_table, Named)).RecordExists);
     }
 
@@ -134,11 +132,16 @@ public sealed class ClusterMigrationTests : IDisposable
         _services.GetRequiredService<Serializer>(),
         _services.GetRequiredService<IActivatorProvider>());
 
-    private Task MigrateAsync(Func<Task>? beforeWrite = null)
+    private Task MigrateAsync(Func<Task>? beforeWrite = null, IRollupContract? contract = null)
     {
-        List<string> keys = [$"{Unnamed.Key}", $"{Named.Key}", $"{Foreign.Key}"];
+        OlderContracts.Register();
         ClusterStates cluster = new(
-            Rollup, new Watched(_provider, beforeWrite), new Watched(_table, beforeWrite), _ => Task.FromResult(keys));
+            Rollup,
+            contract ?? ContractVersions.Of(1),
+            new Watched(_provider, beforeWrite),
+            new Watched(_table, beforeWrite),
+            static _ => Task.FromResult<List<string>>([$"{Unnamed.Key}", $"{Named.Key}", $"{Foreign.Key}"]),
+            what => Task.Run(() => _losses.Add(what)));
         return ClusterMigration.RunAsync(cluster, static _ => { }, TestContext.Current.CancellationToken);
     }
 
