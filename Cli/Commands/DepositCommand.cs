@@ -112,9 +112,9 @@ internal static class DepositCommand
             return risk.Report(session.Terminal);
         }
 
-        if (session is { Gateway: { } l2, SkipsChecks: false } && !message.Value.IsZero
-            && await Receivers.CheckExistsAsync(session.L1, l2, message.To, cancellationToken).ConfigureAwait(false)
-                is { } absent)
+        if (!session.SkipsChecks && !message.Value.IsZero
+            && await Receivers.CheckExistsAsync(session.L1, session.Gateway, message.To, cancellationToken)
+                .ConfigureAwait(false) is { } absent)
         {
             return absent.Report(session.Terminal);
         }

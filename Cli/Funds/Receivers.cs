@@ -13,17 +13,20 @@ internal static class Receivers
     private static ReadOnlySpan<byte> Delegation => [0xef, 0x01, 0x00];
 
     /// <summary>Refuses a contract of the source chain that the destination lacks: nobody has its key.</summary>
+    /// <remarks>Without a destination to ask, it refuses every contract of the source chain.</remarks>
     public static async Task<Refusal?> CheckExistsAsync(
-        Chain source, Chain destination, Address receiver, CancellationToken cancellationToken)
+        Chain source, Chain? destination, Address receiver, CancellationToken cancellationToken)
     {
         Bytes code = await source.CodeAsync(receiver, cancellationToken).ConfigureAwait(false);
-        return code.IsEmpty || code.Span.StartsWith(Delegation)
-            || !(await destination.CodeAsync(receiver, cancellationToken).ConfigureAwait(false)).IsEmpty
-                ? null
-                : new Refusal(
-                    $"{receiver} is a contract on {source.Name} but not on {destination.Name}, "
-                        + "where nobody could spend the funds",
-                    $"name a receiver on {destination.Name} with --to, {BridgeSession.OrSkip}");
+        return code.IsEmpty || code.Span.StartsWith(Delegation) ? null
+            : destination is null ? new Refusal(
+                $"{receiver} is a contract on {source.Name}, and no gateway shows that the L2 has it too",
+                $"name a gateway with --url, {BridgeSession.OrSkip}")
+            : (await destination.CodeAsync(receiver, cancellationToken).ConfigureAwait(false)).IsEmpty ? new Refusal(
+                $"{receiver} is a contract on {source.Name} but not on {destination.Name}, "
+                    + "where nobody could spend the funds",
+                $"name a receiver on {destination.Name} with --to, {BridgeSession.OrSkip}")
+            : null;
     }
 
     /// <summary>Refuses tokens for the token's own contracts and the chain's, which never pass them on.</summary>

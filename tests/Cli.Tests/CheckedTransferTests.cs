@@ -66,6 +66,12 @@ public sealed class CheckedTransferTests(BridgeFixture bridge) : IClassFixture<B
             $"deposit 1 --to {closed}", $"the L2 rejects the deposit to {closed}: {Reason}", "--skip-checks");
         await user.RefusedAsync($"deposit 1 --to {costlyOnL2} --gas 100000", "the L2 needs", "raise --gas");
         await user.RefusedAsync($"deposit 1 --to {onlyOnL1}", "a contract on L1 but not on the L2", "--to");
+        using (ClosedPort away = new())
+        {
+            (int code, _, string errors) = await user.RunAsync($"deposit 1 --to {onlyOnL1} --url {away.Url}");
+            Assert.True(code == 2 && errors.Contains("no gateway shows", StringComparison.Ordinal), errors);
+        }
+
         await user.RefusedAsync($"force {Nobody} --call 0x12345678", "no contract on the L2", "check the address");
         await user.RefusedAsync($"withdraw --amount 1 --to {closed}", $"takes no ether on L1: {Reason}", "--to");
         await user.RefusedAsync(
