@@ -284,6 +284,19 @@ tests:
             exp_annotations:
               summary: a has the alarm proof-vetoed
               description: The state of the chain may be false. cloud doctor names the checkpoint or the block.
+  - name: a validator key in two places pages at once
+    interval: 1m
+    input_series:
+      - series: 'preconf_alarms_active{instance="a", alarm="validator-key-shared", status="degraded"}'
+        values: '0 1'
+    alert_rule_test:
+      - alertname: KeysMayBeCompromised
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: { severity: page, instance: a, alarm: validator-key-shared, status: degraded }
+            exp_annotations:
+              summary: a has the alarm validator-key-shared
+              description: A key may be lost, or in use elsewhere. cloud doctor gives the remedy.
   - name: each paying key pages below its reserve
     interval: 1m
     input_series:

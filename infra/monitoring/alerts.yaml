@@ -118,6 +118,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has the alarm {{ $labels.alarm }}"
           description: The state of the chain may be false. cloud doctor names the checkpoint or the block.
+      - alert: KeysMayBeCompromised
+        expr: preconf_alarms_active{alarm=~"validator-key-shared|validator-slashed|standby-took-over"} > 0
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} has the alarm {{ $labels.alarm }}"
+          description: A key may be lost, or in use elsewhere. cloud doctor gives the remedy.
       - alert: KeyBalanceLow
         expr: preconf_key_balance < preconf_key_reserve
         for: 2m
