@@ -756,6 +756,12 @@ internal sealed partial class StatusBook : IDisposable
     private void Raise(List<ChunkRecord> chunks, Tip tip, DateTimeOffset at)
     {
         long left = chunks.Sum(static chunk => (long)chunk.Transactions);
+        if (chunks is [var oldest, ..] && left - oldest.Transactions >= _options.MaxTransactions)
+        {
+            // The oldest get none, and whoever waits for one must learn that.
+            Log.Tell(EventNames.Reset, new ResetDocument("too-old", Log.LastId, Log.LastId));
+        }
+
         foreach (ChunkRecord chunk in chunks)
         {
             if ((left -= chunk.Transactions) < _options.MaxTransactions && _node.View.FindBlock(chunk.Number) is { } block)

@@ -313,8 +313,14 @@ internal sealed class StatusEndpoints(
 
     private object TransactionAnswer(HttpContext context) =>
         !Hash256.TryParse(RouteText(context, "hash"), null, out Hash256 hash) ? Problems.Invalid("hash", "A transaction hash is expected: 0x and 64 hex digits.")
-        : book.Transaction(in hash) is { } document ? document
+        : book.Transaction(in hash) is { } document ? WithVeto(document)
         : Problems.NoTransaction(node.View, in hash);
+
+    private TransactionDocument WithVeto(TransactionDocument document) => document with
+    {
+        IsUnderVeto = document.State is not (TransactionState.Finalized or TransactionState.Dropped)
+            && services.GetService<ProvingMonitor>()?.Present is { Vetoes: [_, ..] },
+    };
 
     private object WithdrawalsAnswer(HttpContext context) =>
         !Hash256.TryParse(RouteText(context, "hash"), null, out Hash256 hash) ? Problems.Invalid("hash", "A transaction hash is expected: 0x and 64 hex digits.")

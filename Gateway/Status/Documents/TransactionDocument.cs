@@ -27,6 +27,9 @@ internal sealed record TransactionDocument(
 {
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public CommitDocument? Committed { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsUnderVeto { get; init; }
 }
 
 /// <summary>Schema TransactionState. In the order of the ladder.</summary>

@@ -53,6 +53,13 @@ export async function readL1(
   };
 }
 
+/** Whether a veto stands against any proof of a rollup. */
+export async function isVetoed(url: string, rollup: string, signal?: AbortSignal): Promise<boolean> {
+  const contract = new Contract(url, rollup, signal);
+  const [version] = await contract.call('VERSION()');
+  return version >= 3n && (await contract.call('payoutOf(uint256)', 0n))[4] !== 0n;
+}
+
 /** The time of L1's newest block, in Unix seconds. */
 export async function readTime(url: string): Promise<bigint> {
   return BigInt((await new Contract(url, '').ask<Block>('eth_getBlockByNumber', 'latest', false)).timestamp);

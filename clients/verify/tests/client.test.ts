@@ -85,6 +85,21 @@ test('a wait outlasts a gateway that is away, and names that at its timeout', as
   await assert.rejects(client.getVerifiedReceipt({ hash: '0x01' }), /options l1 and rollup/);
 });
 
+test('a wait does not return for a payment that has reverted or is under a veto, unless it is allowed', async (t) => {
+  const waitAt = async (more: object) => createClient({
+    transport: http(await serve(t, () => ({ state: 'locked', position: null, dropped: null, broken: [], ...more }))),
+  }).extend(preconfActions()).waitForStatus;
+  const wait = { hash: '0x01', status: 'preconfirmed' } as const;
+
+  const reverted = await waitAt({ receipt: { status: 'reverted' } });
+  await assert.rejects(reverted(wait), { name: 'RevertedError', status: 'locked' });
+  assert.equal((await reverted({ ...wait, allowRevert: true })).succeeded, false);
+
+  const vetoed = await waitAt({ receipt: { status: 'success' }, isUnderVeto: true });
+  await assert.rejects(vetoed(wait), { name: 'VetoError' });
+  assert.equal((await vetoed({ ...wait, allowVeto: true })).succeeded, true);
+});
+
 test('a misspelt status is refused, and does not count as a weaker one', async () => {
   const client = createClient({ transport: http('http://127.0.0.1:1') })
     .extend(preconfActions({ l1: 'http://127.0.0.1:1', rollup: '0x01' }));

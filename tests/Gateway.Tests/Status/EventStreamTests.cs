@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1Events;
 
 namespace Cloud.Gateway.Tests.Status;
 
@@ -11,6 +12,43 @@ public sealed class EventStreamTests
     private readonly SchemaCheck _schemas = new();
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Finality_of_more_transactions_than_get_an_event_resets_the_stream()
+    {
+        await using StatusChain chain = await StatusChain.StartAsync(
+            static builder => builder.Configuration["Gateway:Status:MaxTransactions"] = "100");
+        ulong nonce = 0;
+        foreach (ulong end in (ulong[])[1, 101])
+        {
+            Hash256 last = default;
+            while (nonce < end)
+            {
+                last = await chain.SendAsync(chain.Transfer(0, nonce++));
+            }
+
+            await chain.ShowAsync(last);
+            await chain.SealAsync();
+            await chain.CertifyAsync();
+        }
+
+        CheckpointHeader header = await chain.ProposeCheckpointAsync();
+        await chain.L1BlockAsync();
+        await chain.LandAsync(header);
+        L1BlockRef proven = await chain.L1BlockAsync(new RollupChange.EpochProven(1));
+        await chain.Node.L1MovedAsync(new L1Update.Finalized(proven) { HasVetoes = true });
+        await using EventReader reader = await EventReader.OpenAsync(chain, "?types=transaction");
+        await chain.Node.L1MovedAsync(new L1Update.Unchallenged(proven, header));
+        List<string> names = [];
+        for (bool isFinal = false; !isFinal;)
+        {
+            (_, string name, JsonElement data) = await reader.NextAsync();
+            names.Add(name);
+            isFinal = name == "transaction" && data.GetProperty("state").GetString() == "finalized";
+        }
+
+        Assert.Contains("reset", names);
+    }
 
     [Fact]
     public async Task Every_event_has_the_schema_of_its_name_and_tells_what_happened()

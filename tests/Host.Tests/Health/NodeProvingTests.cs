@@ -3,6 +3,7 @@ using Cloud.Deployment.Folders;
 using Cloud.Deployment.Plans;
 using Cloud.Harness;
 using Cloud.L1.Abi;
+using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -87,6 +88,12 @@ public sealed class NodeProvingTests : IDisposable
         JsonElement veto = Assert.Single(proving.GetProperty("vetoes").EnumerateArray());
         Assert.Equal(($"{Remote}", 1), (veto.GetProperty("prover").GetString(), veto.GetProperty("from").GetInt32()));
         Assert.True(proving.GetProperty("newestProof").GetProperty("isVetoed").GetBoolean());
+        using FailoverJsonRpc rpc = FailoverJsonRpc.Connect([new Uri(host.Address, "rpc")], TimeProvider.System);
+        ulong chainId = host.Deployment.Genesis.Context.ChainId;
+        string raw = $"{Fleet.HostApi.Transfer(TestAccount.Of(0), chainId).Raw}";
+        JsonElement hash = await rpc.CallAsync("eth_sendRawTransaction", [raw], Cancel);
+        JsonElement sent = JsonElement.Parse(await http.GetStringAsync($"/api/v1/transactions/{hash}", Cancel));
+        Assert.True(sent.GetProperty("isUnderVeto").GetBoolean());
         string metrics = await http.GetStringAsync("/metrics", Cancel);
         Assert.Contains("preconf_proof_vetoes{} 1", metrics, StringComparison.Ordinal);
         Assert.Contains("preconf_prover_registered{} 1", metrics, StringComparison.Ordinal);
@@ -164,7 +171,10 @@ public sealed class NodeProvingTests : IDisposable
             new RollupHostOptions
             {
                 DataFolder = _folder,
-                Plan = Realistic.ShortPlan with { CommitteeSize = 4, Safeguards = safeguards },
+                Plan = Realistic.ShortPlan with
+                {
+                    CommitteeSize = 4, Safeguards = safeguards, Accounts = [new(TestAccount.Of(0).Address, Funds)],
+                },
                 Payer = LocalL1.Rich,
                 OwnL1 = _l1,
                 Listen = "http://127.0.0.1:0",

@@ -19,6 +19,25 @@ export class DroppedError extends Error {
   }
 }
 
+/** The transaction has the status, but has paid nothing besides its fee. */
+export class RevertedError extends Error {
+  override readonly name = 'RevertedError';
+
+  constructor(readonly hash: Hash, readonly status: Status) {
+    super(`The transaction ${hash} is ${status}, but it has reverted.`);
+  }
+}
+
+/** The transaction has the status, but a rollback of the chain can take it back. */
+export class VetoError extends Error {
+  override readonly name = 'VetoError';
+
+  constructor(readonly hash: Hash, readonly status: Status) {
+    super(`The transaction ${hash} is ${status}, but a prover has vetoed the chain, which can take it back. `
+      + 'Wait for finalized, and do not pay again.');
+  }
+}
+
 /** The transaction may still reach the status, so do not send the payment again under another nonce. */
 export class StatusTimeoutError extends Error {
   override readonly name = 'StatusTimeoutError';

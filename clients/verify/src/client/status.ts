@@ -16,7 +16,9 @@ export interface WatchTransactionParameters {
 interface TransactionDocument {
   state: Status | 'dropped';
   position: { block: { number: number } | null } | null;
+  receipt?: { status: string } | null;
   committed?: object;
+  isUnderVeto?: true;
   dropped: { reason: string } | null;
   broken: Omit<BrokenPromise, 'hasRecovered'>[];
 }
@@ -42,7 +44,7 @@ export async function getStatus(gateway: Gateway, hash: Hash): Promise<Transacti
   if (document === null) {
     return null;
   }
-  const { state, position, committed, dropped } = document;
+  const { state, position, receipt, committed, isUnderVeto = false, dropped } = document;
   const status = committed !== undefined && includes(state, 'proposed') && !includes(state, 'locked')
     ? 'committed'
     : state;
@@ -52,6 +54,8 @@ export async function getStatus(gateway: Gateway, hash: Hash): Promise<Transacti
     hash,
     status,
     blockNumber: position?.block ? BigInt(position.block.number) : null,
+    succeeded: receipt ? receipt.status === 'success' : null,
+    isUnderVeto,
     dropped: dropped?.reason ?? null,
     isBroken: broken.some((promise) => !promise.hasRecovered),
     broken,
@@ -63,7 +67,7 @@ export function watchTransaction(gateway: Gateway, parameters: WatchTransactionP
   let told = '';
   return gateway.watch(eventsOf(hash), async (signal) => {
     const now = await getStatus(gateway, hash);
-    const seen = `${now?.status} ${now?.blockNumber} ${now?.broken.length}`;
+    const seen = `${now?.status} ${now?.blockNumber} ${now?.broken.length} ${now?.isUnderVeto}`;
     if (now !== null && seen !== told && !signal.aborted) {
       told = seen;
       onChange(now);

@@ -30,6 +30,10 @@ export interface TransactionStatus {
   status: Status | 'dropped';
   /** Null until its block is sealed. */
   blockNumber: bigint | null;
+  /** Null until it has run. */
+  succeeded: boolean | null;
+  /** Whether a veto stands on L1, which can take back all that is not finalized. */
+  isUnderVeto: boolean;
   /** Why it was dropped; null unless it is. */
   dropped: string | null;
   /** Whether a promise is broken now. */
@@ -43,7 +47,7 @@ export interface VerifiedReceipt {
   hash: Hash;
   /** The highest status that was checked. It can be above the one that was asked for. */
   status: Status;
-  /** A transaction that has reverted has a valid proof too. */
+  /** False only with `allowRevert`. */
   succeeded: boolean;
   logs: { address: Address; topics: [Hex, ...Hex[]] | []; data: Hex }[];
   /** Null if the proof lacks the transaction's bytes, as that of `committed` does. */

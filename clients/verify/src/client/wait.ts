@@ -1,5 +1,8 @@
+import { isVetoed } from '../l1.js';
 import { verify, verifyOnL1, type Verdict } from '../verify.js';
-import { DroppedError, GatewayError, StatusTimeoutError, VerificationError } from './errors.js';
+import {
+  DroppedError, GatewayError, RevertedError, StatusTimeoutError, VerificationError, VetoError,
+} from './errors.js';
 import type { Gateway } from './gateway.js';
 import { eventsOf, getStatus, includes, known, statuses } from './status.js';
 import type { Anchor, Hash, Status, TransactionStatus, VerifiedReceipt } from './types.js';
@@ -10,6 +13,10 @@ export interface WaitParameters {
   /** In milliseconds. By default ten minutes, two hours for `checkpointed`, and seven days above it. */
   timeout?: number;
   signal?: AbortSignal;
+  /** Gives the result also for a transaction that has reverted, in place of a `RevertedError`. */
+  allowRevert?: boolean;
+  /** Gives the result also while a veto stands, in place of a `VetoError`. */
+  allowVeto?: boolean;
 }
 
 interface Proof {
@@ -25,7 +32,10 @@ const defaultTimeoutOf = (status: Status): number =>
   minuteMs * (includes(status, 'proven') ? 7 * 24 * 60 : status === 'checkpointed' ? 120 : 10);
 
 export const waitForStatus = (gateway: Gateway, parameters: WaitParameters): Promise<TransactionStatus> =>
-  until(gateway, parameters, (transaction) => Promise.resolve(transaction));
+  until(gateway, parameters, (transaction) => {
+    requireGood(parameters, transaction.status as Status, transaction.succeeded, transaction.isUnderVeto);
+    return Promise.resolve(transaction);
+  });
 
 export function waitForVerified(
   gateway: Gateway, { l1, rollup }: Anchor, parameters: WaitParameters,
@@ -47,8 +57,23 @@ export function waitForVerified(
     if (fault?.fault === 'not-on-l1' && Date.now() - (unconfirmedSince ??= Date.now()) < l1LagMs) {
       throw new GatewayError(`The gateway says ${fault.status}, but ${fault.detail}.`);
     }
-    return receiptOf(proof, verdict, hash, wanted);
+    const receipt = receiptOf(proof, verdict, hash, wanted);
+    const asksL1 = receipt.status !== 'finalized' && parameters.allowVeto !== true;
+    requireGood(parameters, receipt.status, receipt.succeeded, asksL1 && await isVetoed(l1, rollup, signal));
+    return receipt;
   });
+}
+
+/** Callers take a wait that returns for a payment, so it must not return for less. */
+function requireGood(
+  { hash, allowRevert, allowVeto }: WaitParameters, status: Status, succeeded: boolean | null, isUnderVeto: boolean,
+): void {
+  if (succeeded === false && allowRevert !== true) {
+    throw new RevertedError(hash, status);
+  }
+  if (isUnderVeto && allowVeto !== true) {
+    throw new VetoError(hash, status);
+  }
 }
 
 /** Waits until the gateway claims a status, and `finish` gives a result. It goes on while the gateway is away. */

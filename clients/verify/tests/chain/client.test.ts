@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
-  createPublicClient, createWalletClient, decodeEventLog, http, pad, parseAbi, publicActions, toEventSelector, toHex,
-  type Address, type Hash, type Hex,
+  createPublicClient, createWalletClient, decodeEventLog, encodeFunctionData, encodeFunctionResult, http, pad, parseAbi,
+  publicActions, toEventSelector, toHex, type Address, type Hash, type Hex,
 } from 'viem';
 import { privateKeyToAccount } from 'viem/accounts';
 import { preconfActions, verified, type TransactionStatus } from '../../src/client/index.js';
@@ -133,6 +133,24 @@ test('a false receipt, log, status or committee is refused, and so is the proof 
       preconfActions({ ...anchor, url: boaster })(client).getVerifiedReceipt({ hash: later, status: 'proven' }),
       isFalse(new RegExp(`it shows .* for ${why}`)));
   }
+});
+
+test('a gateway can hide neither a revert nor a veto from a verified wait', async (t) => {
+  const failed = await client.sendTransaction({ chain: null, to: till, gas: 21_010n });
+  const hiding = await liar(t, (answer) => answer.replace('"reverted"', '"success"'));
+  const { getVerifiedReceipt } = preconfActions({ ...anchor, url: hiding })(client);
+  await assert.rejects(getVerifiedReceipt({ hash: failed }), { name: 'RevertedError' });
+  assert.equal((await getVerifiedReceipt({ hash: failed, allowRevert: true })).succeeded, false);
+
+  // An L1 on which the view of payouts shows a veto.
+  const view = parseAbi(['function payoutOf(uint) view returns (uint, uint, uint, uint, bool, uint)']);
+  const data = encodeFunctionData({ abi: view, args: [0n] });
+  const vetoed = await serve(t, async (_, call) => JSON.stringify(call!.params).includes(data)
+    ? { result: encodeFunctionResult({ abi: view, result: [0n, 0n, 0n, 0n, true, 0n] }) }
+    : { result: await createPublicClient({ transport: http(l1) }).request(call as never) });
+  const underVeto = preconfActions({ ...anchor, l1: vetoed })(client).getVerifiedReceipt;
+  await assert.rejects(underVeto({ hash: paid }), { name: 'VetoError' });
+  assert.equal((await underVeto({ hash: paid, allowVeto: true })).succeeded, true);
 });
 
 test('a checkpoint on L1 without the signatures of a quorum gives no verified receipt', async (t) => {
