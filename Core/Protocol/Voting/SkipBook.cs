@@ -25,8 +25,8 @@ internal sealed class SkipBook
     /// <summary>A stand-in from here counts from genesis. One from genesis itself marks a restored key.</summary>
     internal static ViewId FirstRemembered => new(0, 1);
 
-    /// <summary>The newest slot that any member has skipped; null for none.</summary>
-    internal ulong? Newest => All.Where(static range => !range.IsStandIn).Max(static range => (ulong?)range.To);
+    /// <summary>The newest slot that any member has skipped or stands in for; null for none.</summary>
+    internal ulong? Newest => All.Max(static range => (ulong?)range.To);
 
     /// <summary>The slots inside which a range begins, which it does only above a commit of its member.</summary>
     internal IEnumerable<ulong> CommittedSlots => _ranges.Values

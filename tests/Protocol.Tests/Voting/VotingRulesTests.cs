@@ -196,6 +196,20 @@ public sealed class VotingRulesTests
         Assert.Null(_rollup.Decide(restored, now with { IsSyncing = true }).StandIn);
     }
 
+    [Fact]
+    public void A_restored_key_skips_the_slot_that_another_key_has_forgotten_beyond_its_own()
+    {
+        // Their clocks were on both sides of a slot's start. The other's proposals need this key's skip of slot 8.
+        Situation now = _rollup.Start with
+        {
+            Chain = new ChainStanding { Anchor = _rollup.LandmarkOf("1a") },
+            Building = 12,
+            OverdueBefore = 12,
+            Skips = SkipBook.Empty.With(_rollup.Committee.Members[^1], new SkipRange(default, 8, SkipKind.StandIn)),
+        };
+        Assert.Equal(8UL, _rollup.Decide(VotingState.New.AsUsed() with { UnknownBefore = 8 }, now).Skip?.To);
+    }
+
     [Theory]
     [InlineData(0UL, true)]
     [InlineData(1UL, false)]

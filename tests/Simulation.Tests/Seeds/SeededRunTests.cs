@@ -82,6 +82,12 @@ public sealed class SeededRunTests
     public void A_displaced_deposit_voids_a_lock_that_came_after_all_keys_were_restored() =>
         Assert.Empty(Failures(46, 46, PipelineSetup.ForSeeds().On(SimulatedTransport.Local).WithAllFaults(), 1, 50));
 
+    [Theory]
+    [InlineData(669)] // The keys have forgotten different slots.
+    [InlineData(747)] // A lock arrives after its blocks are lost.
+    public void The_chain_goes_on_after_the_loss_of_all_machines(ulong seed) => Assert.Empty(
+        Failures(seed, seed, PipelineSetup.ForSeeds().On(SimulatedTransport.Clustered).WithAllFaults(), 1, 50));
+
     [Fact]
     public void The_chain_goes_on_after_a_prune_between_installations_with_all_faults() =>
         Assert.Empty(Failures(8, 8, PipelineSetup.ForSeeds().On(SimulatedTransport.Peers).WithAllFaults(), 1, 50));

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using Cloud.Consensus.Node;
 using Cloud.Consensus.Settings;
 using Cloud.Deployment.Genesis;
 using Cloud.Duties.Alarms;
@@ -442,8 +443,13 @@ public sealed partial class SimulatedPipeline
         Invariants.CheckEnd();
 
         TimeSpan Allow(int usual) =>
-            Setup.Slot * (usual + (Mishaps.LacksHonestQuorum(from) ? Mishaps.RestartSlots : 0));
+            Setup.Slot * (usual + (Mishaps.LacksHonestQuorum(from) || HasLostLockedBlocks ? Mishaps.RestartSlots : 0));
     }
+
+    /// <summary>Whether a lock has outlived all copies of its blocks, as it can here without an archive.</summary>
+    private bool HasLostLockedBlocks => Context.Silos.All(
+        static silo => silo.Services.GetRequiredService<SiloDuties>().Pulse.Now?.Chain is { } chain
+            && chain.Anchor.NextSlot > chain.Ground.NextSlot);
 
     /// <summary>Kills a silo, as a process is killed.</summary>
     /// <param name="silo">Its number.</param>
