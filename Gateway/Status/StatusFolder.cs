@@ -61,17 +61,11 @@ public sealed record StatusFolder(string Path)
     /// <exception cref="InvalidDataException">The content is damaged.</exception>
     internal void Import(byte[] content, DateTimeOffset now)
     {
-        byte[] records = content[..Math.Max(0, content.Length - Hash256.Length)];
-        if (content.Length > 0 && !content.AsSpan(records.Length).SequenceEqual(Keccak256.Hash(records).ToArray()))
-        {
-            throw new InvalidDataException("The incidents do not match their checksum.");
-        }
-
+        List<(byte[] Key, byte[] Value)> found = Decode(content);
         bool isNew = !Directory.Exists(Path);
         using StatusArchive archive = new(Path);
         try
         {
-            List<(byte[] Key, byte[] Value)> found = RecordFields.Decode(records, ReadRecords);
             if (isNew || !found.TrueForAll(record => IncidentStore.Has(archive, record.Key, record.Value)))
             {
                 archive.Import(found);
@@ -79,6 +73,26 @@ public sealed record StatusFolder(string Path)
             }
         }
         catch (Exception malformed) when (malformed is EndOfStreamException or FormatException or JsonException)
+        {
+            throw new InvalidDataException("The incidents are of another release.", malformed);
+        }
+    }
+
+    /// <summary>The records of an export.</summary>
+    /// <exception cref="InvalidDataException">The content is damaged.</exception>
+    internal static List<(byte[] Key, byte[] Value)> Decode(byte[] content)
+    {
+        byte[] records = content[..Math.Max(0, content.Length - Hash256.Length)];
+        if (content.Length > 0 && !content.AsSpan(records.Length).SequenceEqual(Keccak256.Hash(records).ToArray()))
+        {
+            throw new InvalidDataException("The incidents do not match their checksum.");
+        }
+
+        try
+        {
+            return RecordFields.Decode(records, ReadRecords);
+        }
+        catch (Exception malformed) when (malformed is EndOfStreamException or FormatException)
         {
             throw new InvalidDataException("The incidents are of another release.", malformed);
         }

@@ -7,9 +7,10 @@ namespace Cloud.Silo.Archiving;
 
 /// <summary>A copy of a gateway's incidents in the archive, so that a lost disk silences no broken promise.</summary>
 /// <param name="archive">The archive.</param>
-/// <param name="name">The gateway's own file there, since each gateway has its own ids.</param>
+/// <param name="folder">The installation's folder of incidents there.</param>
+/// <param name="name">The gateway's own file in it, since each gateway has its own ids.</param>
 /// <param name="pause">The longest time for which an incident is only on the gateway's disk.</param>
-internal sealed class ArchivedIncidents(NodeArchive archive, string name, TimeSpan pause) : IDutyService
+internal sealed class ArchivedIncidents(NodeArchive archive, string folder, string name, TimeSpan pause) : IDutyService
 {
     // In bytes: the records, the lengths before the last one's fields, and the hash after them.
     private const int MaxLength = StatusFolder.MaxExport + 1024;
@@ -42,26 +43,55 @@ internal sealed class ArchivedIncidents(NodeArchive archive, string name, TimeSp
         }
     }
 
-    /// <summary>Adds what a closed folder lacks, before its first copy replaces the archive's.</summary>
+    /// <summary>
+    /// Adds what a closed folder lacks of its own copy, before its first copy replaces that. A new folder may be that
+    /// of a gateway which replaces another, so it also gets what only the others have.
+    /// </summary>
     /// <exception cref="StorageException">The archive refuses, or stays away.</exception>
     internal async Task RecallAsync(
-        StatusFolder folder, DateTimeOffset now, Action<string> say, CancellationToken token)
+        StatusFolder status, DateTimeOffset now, Action<string> say, CancellationToken token)
     {
-        byte[]? copy = null;
-        await ArchiveCheck.PatientlyAsync(
-            async () => copy = await Store
-                .WithinAsync(Patience, Time, ended => Store.ReadAsync(name, MaxLength, ended), token)
-                .ConfigureAwait(false),
-            away => say($"waiting for the archive {Store.Address}: {away.Rule}"),
-            token).ConfigureAwait(false);
-        try
+        // All is read first, because the folder is no longer new once it has anything.
+        List<string> files =
+            Directory.Exists(status.Path) ? [] : await AskAsync(ended => Store.ListAsync(folder, ended));
+        IncidentUnion others = new();
+        foreach (string file in files.Where(file => file != name))
         {
-            folder.Import(copy ?? [], now);
+            _ = TryUse(file, await ReadAsync(file), others.Add);
         }
-        catch (InvalidDataException damage)
+
+        if (!TryUse(name, await ReadAsync(name), copy => status.Import(copy, now)))
         {
-            say($"warning: the archive's file {name} is not used, and will be replaced. {damage.Message}");
-            folder.Import([], now);
+            status.Import([], now);
+        }
+
+        others.MergeInto(status);
+
+        async Task<byte[]> ReadAsync(string file) =>
+            await AskAsync(ended => Store.ReadAsync($"{folder}/{file}", MaxLength, ended)) ?? [];
+
+        async Task<T> AskAsync<T>(Func<CancellationToken, Task<T>> ask)
+        {
+            T answer = default!;
+            await ArchiveCheck.PatientlyAsync(
+                async () => answer = await Store.WithinAsync(Patience, Time, ask, token).ConfigureAwait(false),
+                away => say($"waiting for the archive {Store.Address}: {away.Rule}"),
+                token).ConfigureAwait(false);
+            return answer;
+        }
+
+        bool TryUse(string file, byte[] copy, Action<byte[]> use)
+        {
+            try
+            {
+                use(copy);
+                return true;
+            }
+            catch (InvalidDataException damage)
+            {
+                say($"warning: the archive's file {folder}/{file} is not used. {damage.Message}");
+                return false;
+            }
         }
     }
 
@@ -77,7 +107,8 @@ internal sealed class ArchivedIncidents(NodeArchive archive, string name, TimeSp
     {
         if (!archive.IsAway && _book!.ExportIncidents(_copied) is var (content, last))
         {
-            await Store.WithinAsync(Patience, Time, ended => Store.WriteAsync(name, content, ended), token)
+            string file = $"{folder}/{name}";
+            await Store.WithinAsync(Patience, Time, ended => Store.WriteAsync(file, content, ended), token)
                 .ConfigureAwait(false);
             _copied = last;
         }

@@ -357,7 +357,7 @@ public sealed class RollupHost : IAsyncDisposable
         string machine = silo.AdvertisedAddress is "" ? Environment.MachineName : silo.AdvertisedAddress;
         string gateway = silo.IsClustered ? $"{machine}-{silo.SiloPort}" : "node";
         return _archive is { } archive && RoleChoice.ServesUsers(silo) && (role.Signs || silo.IsClustered)
-            ? new(archive, $"{Lease.FolderOf(Deployment)}/incidents/of-{gateway}", Deployment.Genesis.Timing.Slot)
+            ? new(archive, $"{Lease.FolderOf(Deployment)}/incidents", $"of-{gateway}", Deployment.Genesis.Timing.Slot)
             : null;
     }
 

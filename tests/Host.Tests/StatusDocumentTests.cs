@@ -130,11 +130,27 @@ public sealed class StatusDocumentTests : IDisposable
             Assert.Equal(0, (await first.EndedAsync()).ExitCode);
         }
 
-        Directory.Delete(Path.Combine(_folder, "data", "status"), recursive: true);
-        using HostProcess next = Start(l1, "--blobs", archive);
-        await next.StartedAsync();
         Assert.NotEmpty(listed);
-        Assert.Equal(listed, await ListBrokenAsync());
+        Assert.Equal(listed, await ListWithoutFolderAsync());
+
+        // As if the gateway that this one replaces had written it. A crash has left half of another copy.
+        string copy = Assert.Single(Directory.GetFiles(archive, "of-node", SearchOption.AllDirectories));
+        File.Move(copy, $"{copy}-before");
+        await File.WriteAllBytesAsync($"{copy}.0", new byte[100], Cancel);
+        Assert.Equal(listed.Select(WithoutId).Order(), (await ListWithoutFolderAsync()).Select(WithoutId).Order());
+
+        static string WithoutId(string incident) => incident[incident.IndexOf(',', StringComparison.Ordinal)..];
+
+        async Task<string[]> ListWithoutFolderAsync()
+        {
+            Directory.Delete(Path.Combine(_folder, "data", "status"), recursive: true);
+            using HostProcess next = Start(l1, "--blobs", archive);
+            await next.StartedAsync();
+            string[] found = await ListBrokenAsync();
+            next.Terminate();
+            Assert.Equal(0, (await next.EndedAsync()).ExitCode);
+            return found;
+        }
 
         async Task<string[]> ListBrokenAsync() =>
             [.. (await GetAsync("broken-promises"))["items"]!.AsArray().Select(static one => one!.ToJsonString())];

@@ -141,6 +141,48 @@ public sealed class StatusRestartTests : IDisposable
     }
 
     [Fact]
+    public void The_incidents_of_other_gateways_are_added_once_under_new_ids_and_replace_none()
+    {
+        DateTimeOffset now = DateTimeOffset.UnixEpoch.AddDays(1);
+        byte[][] copies = [ExportOf("own", 1, 2), ExportOf("fuller", 3, 2, 4, 4), ExportOf("third", 4, 3)];
+        StatusFolder merged = new(Path.Combine(_folder, "merged"));
+        IncidentUnion others = new();
+        Assert.Throws<InvalidDataException>(() => others.Add(copies[1][..^1]));
+        others.Add(copies[1]);
+        others.Add(copies[2]);
+
+        merged.Import(copies[0], now);
+        others.MergeInto(merged);
+        others.MergeInto(merged);
+
+        using StatusArchive archive = new(merged.Path);
+        IncidentStore store = new(archive);
+        (string, byte)[] expected =
+            [("b1", 1), ("b2", 2), ("b86400000001", 3), ("b86400000002", 4), ("b86400000003", 4)];
+        Assert.Equal(
+            expected.Select(static one => (one.Item1, Keccak256.Hash([one.Item2]))),
+            store.Broken(null).Reverse().Select(static one => (one.Id, one.Transaction)));
+        Assert.Equal(2, store.BrokenOf(Keccak256.Hash([4])).Length);
+
+        // Each gateway has its own ids and times.
+        byte[] ExportOf(string gateway, params byte[] transactions)
+        {
+            using StatusArchive own = new(Path.Combine(_folder, gateway));
+            IncidentStore incidents = new(own);
+            foreach (Hash256 hash in transactions.Select(static one => Keccak256.Hash([one])))
+            {
+                DateTimeOffset at = DateTimeOffset.UnixEpoch.AddSeconds(gateway.Length + (double)incidents.LastId);
+                BreakReasonDocument reason = new("slot-unpublished", "Late.");
+                BrokenPromiseDocument broken =
+                    new("", at, hash, TransactionState.Proposed, TransactionState.Pending, reason);
+                incidents.TryAdd(broken, isReplayed: false);
+            }
+
+            return StatusFolder.Export(own.ReadIncidents(), 1 << 20).Content;
+        }
+    }
+
+    [Fact]
     public void A_salvaged_folder_has_the_intact_incidents_and_gives_no_id_again()
     {
         string damaged = Path.Combine(_folder, "damaged");
