@@ -18,6 +18,9 @@ public static class ClusterStore
     // The first connection of a process also loads and compiles the driver.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
 
+    // A process says every 30 s that it is alive. Of one that died with all others, nobody says that it is not.
+    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(100);
+
     /// <summary>Asks the database of a cluster for its tables. Stores of other kinds are not asked.</summary>
     /// <param name="options">Which one.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -65,20 +68,25 @@ public static class ClusterStore
             : null;
     }
 
-    /// <summary>Reads who lives in a PostgreSQL database, of all clusters. Stores of other kinds are not asked.</summary>
+    /// <summary>Reads who lives in a PostgreSQL database or an Azure account, of all clusters.</summary>
     /// <param name="options">Which one; it has its tables.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Their clusters and names.</returns>
     internal static async Task<IReadOnlyList<(string Cluster, string Silo)>> FindMembersAsync(SiloOptions options, CancellationToken cancellationToken)
     {
+        if (options.GrainStorage == GrainStorageKind.Azure)
+        {
+            DateTimeOffset since = TimeProvider.System.GetUtcNow() - Silence;
+            return await AzureAccount.FindMembersAsync(options, since, cancellationToken).ConfigureAwait(false);
+        }
+
         List<(string, string)> members = [];
         if (options.GrainStorage == GrainStorageKind.PostgreSql)
         {
             await using PostgreSqlHosts hosts = new(options.StorageConnection, Patience);
             await using NpgsqlConnection connection = await hosts.OpenAsync(cancellationToken).ConfigureAwait(false);
-
-            // A process says every 30 s that it is alive; of one that died with all others nobody else says that it is not.
-            await using NpgsqlCommand command = new("SELECT DeploymentId, SiloName FROM OrleansMembershipTable WHERE Status = 3 AND IAmAliveTime > now() - interval '100 seconds'", connection);
+            await using NpgsqlCommand command = new("SELECT DeploymentId, SiloName FROM OrleansMembershipTable WHERE Status = 3 AND IAmAliveTime > now() - @silence", connection);
+            command.Parameters.AddWithValue("silence", Silence);
             await using NpgsqlDataReader reader = await command.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
             while (await reader.ReadAsync(cancellationToken).ConfigureAwait(false))
             {

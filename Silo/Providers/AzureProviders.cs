@@ -1,6 +1,4 @@
-using Azure.Core;
 using Azure.Data.Tables;
-using Azure.Identity;
 using Azure.Storage.Blobs;
 using Azure.Storage.Blobs.Models;
 using Cloud.Consensus.Cluster;
@@ -22,7 +20,7 @@ internal static class AzureProviders
     /// <summary>Adds the providers.</summary>
     public static ISiloBuilder Add(ISiloBuilder silo, SiloOptions options)
     {
-        (TableServiceClient tables, BlobServiceClient blobs) = Open(options.StorageConnection, options.StorageTimeout);
+        (TableServiceClient tables, BlobServiceClient blobs) = AzureAccount.Open(options);
         silo.UseAzureStorageClustering(clustering => clustering.TableServiceClient = tables);
         silo.AddAzureBlobGrainStorage(SiloBuilderExtensions.SubscriptionStorage, storage => storage.BlobServiceClient = blobs);
         silo.AddAzureBlobGrainStorage(SiloBuilderExtensions.ClusterStorage, storage =>
@@ -59,29 +57,5 @@ internal static class AzureProviders
             StatesOf(services),
             services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage),
             what => guard?.NoteLossAsync(what) ?? Task.CompletedTask);
-    }
-
-    /// <summary>Clients of an account: by the process's managed identity where its URL is given, such as https://NAME.blob.core.windows.net; by the keys in a connection string, as Azurite has one.</summary>
-    private static (TableServiceClient Tables, BlobServiceClient Blobs) Open(string connection, TimeSpan timeout)
-    {
-        TableClientOptions ofTables = Limit(new TableClientOptions(), timeout);
-        BlobClientOptions ofBlobs = Limit(new BlobClientOptions(), timeout);
-        if (!Uri.TryCreate(connection, UriKind.Absolute, out Uri? blobs))
-        {
-            return (new TableServiceClient(connection, ofTables), new BlobServiceClient(connection, ofBlobs));
-        }
-
-        DefaultAzureCredential identity = new();
-        Uri tables = new UriBuilder(blobs) { Host = blobs.Host.Replace(".blob.", ".table.", StringComparison.Ordinal) }.Uri;
-        return (new TableServiceClient(tables, identity, ofTables), new BlobServiceClient(blobs, identity, ofBlobs));
-    }
-
-    /// <summary>By default a request may take 100 s, and the pauses between its attempts grow from 0.8 s.</summary>
-    private static T Limit<T>(T client, TimeSpan timeout)
-        where T : ClientOptions
-    {
-        (client.Retry.NetworkTimeout, client.Retry.MaxRetries) = (timeout, 3);
-        (client.Retry.Delay, client.Retry.MaxDelay) = (timeout / 20, timeout);
-        return client;
     }
 }

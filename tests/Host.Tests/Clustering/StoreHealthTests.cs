@@ -36,7 +36,7 @@ public sealed class StoreHealthTests : IDisposable
         Assert.SkipWhen(server is null, "PostgreSQL is not installed");
         Assert.Null(await ClusterTables.CreateAsync(server.Connection, _token));
         await using LocalL1 l1 = await DeployAsync();
-        await using (RollupHost silo = await StartAsync(l1, "PostgreSql", server.Connection))
+        await using (RollupHost silo = await StartAsync(l1.Address, "PostgreSql", server.Connection))
         {
             await UntilAsync(silo, null);
             Assert.Equal(Storage.StoredFormat.Number, silo.Services.GetRequiredService<ClusterGuard>().Format);
@@ -67,11 +67,11 @@ public sealed class StoreHealthTests : IDisposable
         }
 
         RollupStartException refusal = await Assert.ThrowsAsync<RollupStartException>(
-            () => StartAsync(l1, "PostgreSql", server.Connection));
+            () => StartAsync(l1.Address, "PostgreSql", server.Connection));
         Assert.Equal("The cluster uses format 7, and this release knows formats up to 6.", refusal.What);
 
         await server.QueryAsync("TRUNCATE OrleansStorage; INSERT INTO OrleansStorage TABLE Backup");
-        await using RollupHost again = await StartAsync(l1, "PostgreSql", server.Connection);
+        await using RollupHost again = await StartAsync(l1.Address, "PostgreSql", server.Connection);
         await UntilAsync(again, "database was restored to an earlier time");
     }
 
@@ -91,6 +91,10 @@ public sealed class StoreHealthTests : IDisposable
         await UntilAsync(silo, null);
     });
 
+    [Fact]
+    public Task On_Azure_a_second_cluster_of_the_rollup_is_refused() => OnAzureAsync((silo, blobs, tables) =>
+        ASecondClusterIsRefusedAsync(silo.L1Address, blobs.ConnectionWith(tables)));
+
     /// <summary>Runs a test with a healthy silo, its blob service and its table service.</summary>
     private async Task OnAzureAsync(Func<RollupHost, AzuriteProcess, AzuriteProcess, Task> test)
     {
@@ -98,9 +102,29 @@ public sealed class StoreHealthTests : IDisposable
         await using AzuriteProcess blobs = await AzuriteProcess.StartAsync(_token);
         await using AzuriteProcess tables = await AzuriteProcess.StartTablesAsync(_token);
         await using LocalL1 l1 = await DeployAsync();
-        await using RollupHost silo = await StartAsync(l1, "Azure", blobs.ConnectionWith(tables));
+        await using RollupHost silo = await StartAsync(l1.Address, "Azure", blobs.ConnectionWith(tables));
         await UntilAsync(silo, null);
         await test(silo, blobs, tables);
+    }
+
+    private async Task ASecondClusterIsRefusedAsync(Uri l1, string connection)
+    {
+        string copy = Directory.CreateTempSubdirectory("second-cluster-").FullName;
+        try
+        {
+            foreach (string file in Directory.GetFiles(_folder, "*.json"))
+            {
+                File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+            }
+
+            RollupStartException refusal = await Assert.ThrowsAsync<RollupStartException>(
+                () => StartAsync(l1, "Azure", connection, copy, "second"));
+            Assert.Contains("is run by the cluster local", refusal.What, StringComparison.Ordinal);
+        }
+        finally
+        {
+            Directory.Delete(copy, recursive: true);
+        }
     }
 
     /// <summary>Waits until readiness fails with a cause; with null, until it says nothing of the database.</summary>
@@ -126,18 +150,20 @@ public sealed class StoreHealthTests : IDisposable
         return l1;
     }
 
-    private Task<RollupHost> StartAsync(LocalL1 l1, string kind, string connection) =>
+    private Task<RollupHost> StartAsync(
+        Uri l1, string kind, string connection, string? folder = null, string cluster = "local") =>
         RollupHost.StartAsync(
             new RollupHostOptions
             {
-                DataFolder = _folder,
+                DataFolder = folder ?? _folder,
                 Listen = "http://127.0.0.1:0",
                 Plan = Plan,
                 Payer = LocalL1.Rich,
-                L1 = [l1.Address],
+                L1 = [l1],
                 Overrides = new Dictionary<string, string?>(Realistic.BatchesOf(Plan))
                 {
                     ["Silo:Role"] = "Silo",
+                    ["Silo:ClusterId"] = cluster,
                     ["Silo:GrainStorage"] = kind,
                     ["Silo:StorageConnection"] = connection,
                     ["Silo:AdvertisedAddress"] = "127.0.0.1",
