@@ -52,8 +52,10 @@ internal static class Node
         }
 
         RollupHost? host = null;
+        using StartingServer starting = new();
         try
         {
+            await starting.ListenAsync(options.Listen, stopped.Token).ConfigureAwait(false);
             Secp256k1.EnsureLoaded();
             Kzg.EnsureLoaded();
             if (Preflight.ReadPassword(options, out string? password) is { } unreadable)
@@ -65,6 +67,7 @@ internal static class Node
             {
                 // A fleet would report this for each rollup, and go on.
                 NativeLibraries.LoadForPrecompiles();
+                await starting.CloseAsync().ConfigureAwait(false);
                 await FleetRun.RunAsync(rollups, options.Listen, OptionsOf(options) with { KeyPassword = password }, stopped.Token).ConfigureAwait(false);
                 return Done;
             }
@@ -76,10 +79,15 @@ internal static class Node
                 start = start with { Configure = start.Configure + funding.AddTo };
             }
 
+            start = start with { Configure = start.Configure + starting.YieldTo };
             host = await RollupHost.StartAsync(start, stopped.Token).ConfigureAwait(false);
             ImmutableArray<TestAccount> accounts = await FundedAccounts.FindAsync(host, LoadOptions.FundedAccounts, Say, stopped.Token).ConfigureAwait(false);
             funding.MarkFunded();
-            Say(RoleChoice.Describe(options.Participation));
+            if (RoleChoice.Describe(options.Participation) is { } role)
+            {
+                Say(role);
+            }
+
             if (options.L1 is not null && !RoleChoice.NeedsPeer(options.Participation) && !accounts.IsEmpty)
             {
                 Say($"everybody knows the keys of {accounts.Length} accounts with funds on this rollup: if its ETH has value, deploy with {Launcher.Cli} deploy");
@@ -173,23 +181,16 @@ internal static class Node
         string url = host.Address.ToString().TrimEnd('/');
         string? title = host.Services.GetRequiredService<IConfiguration>()["Gateway:Status:Name"];
         string where = options.Listen == RunOptions.DefaultListen ? "" : $" --url {url}";
+        string funded =
+            account is null ? "" : $"\n  account    {account.Address} has 10000 ETH, key {account.PrivateKey}";
         Console.WriteLine($"""
-
             Preconf Cloud {version.Split('+')[0]}, data in {options.Data}
               rollup     {genesis.Rollup} on L1 chain {host.Deployment.L1ChainId} at {host.L1Address.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped)}
-              chain      id {host.ChainId}, {genesis.Timing.Profile.ToString().ToLowerInvariant()}, slots of {genesis.Timing.Slot.TotalSeconds} s, chunks of {genesis.Timing.Chunk.TotalSeconds} s, committee of {genesis.Committee.CommitteeSize}
-              JSON-RPC   {url}/rpc   WebSocket {host.WebSocketUrl}
-              dashboard  {url}/
-              {(account is null ? "" : $"account    {account.Address} has 10000 ETH, key {account.PrivateKey}")}
-
-            For viem and wagmi:
-              defineChain({ChainDefinition.Of(host.Deployment, url, host.WebSocketUrl, title, FlashblockOf(options))})
-
+              chain      id {host.ChainId}, a block every {genesis.Timing.Chunk.TotalSeconds} s, slots of {genesis.Timing.Slot.TotalSeconds} s, committee of {genesis.Committee.CommitteeSize}
+              JSON-RPC   {url}/rpc   WebSocket {host.WebSocketUrl}{funded}
+              for viem   defineChain({ChainDefinition.Of(host.Deployment, url, host.WebSocketUrl, title, FlashblockOf(options))})
             gateway: {url}
-            Try:  {Launcher.Cli} status --watch{where}
-                  {Launcher.Cli} {(account is null ? "doctor" : "load --tps 5 --duration 10s")}{where}
-                  curl -s {url}/rpc -H 'content-type: application/json' -d '{"{"}"jsonrpc":"2.0","id":1,"method":"eth_blockNumber","params":[]{"}"}'
-                  curl -s {url}/health/ready
+            Open that address for the dashboard, or run: {Launcher.Cli} status --watch{where}
             Stop with Ctrl-C; the next start resumes from here.
             """);
     }

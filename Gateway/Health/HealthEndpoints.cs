@@ -38,6 +38,25 @@ public static class HealthEndpoints
         return endpoints;
     }
 
+    /// <summary>Answers any request to a process that has no gateway yet: it lives, and is not ready.</summary>
+    internal static Task AnswerWhileStartingAsync(HttpContext context)
+    {
+        // The step of the start is not named, because it can have a path, and health needs no key.
+        const string Starting = "The node is starting. Its log says what it does or waits for.";
+        Dictionary<string, HealthReportEntry> checks = [];
+        if (Ready.Contains(context.Request.Path.Value))
+        {
+            context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+            checks["starting"] = new(HealthStatus.Unhealthy, Starting, default, null, null);
+        }
+        else if (!Live.Contains(context.Request.Path.Value))
+        {
+            return Problems.WriteAsync(context, Problems.NotReady(Starting));
+        }
+
+        return WriteAsync(context, new HealthReport(checks, default));
+    }
+
     private static Task WriteAsync(HttpContext context, HealthReport report) => context.Response.WriteAsJsonAsync(
         new
         {

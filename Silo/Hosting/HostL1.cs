@@ -163,8 +163,9 @@ internal sealed class HostL1(RollupHostOptions options, TimeProvider? peerClock)
         {
             // Nothing is resumed on the process's own L1: its ether is free, and a kill can lose its newest blocks.
             DateTimeOffset head = await _check.HeadTimeAsync(cancellationToken).ConfigureAwait(false);
+            options.Progress?.Invoke("deploying the rollup's contracts");
             outcome = await provisioner.DeployAsync(
-                plan, keys, head + own.DeploymentTime, own.ReachAsync, options.Progress, cancellationToken)
+                plan, keys, head + own.DeploymentTime, own.ReachAsync, ForwardWarning, cancellationToken)
                 .ConfigureAwait(false);
             (outcome as ProvisioningOutcome.Deployed)?.Deployment.Save(options.DataFolder);
         }
@@ -172,6 +173,15 @@ internal sealed class HostL1(RollupHostOptions options, TimeProvider? peerClock)
         return outcome is ProvisioningOutcome.Failed failed
             ? throw new RollupStartException(failed.What, failed.Remedy)
             : ((ProvisioningOutcome.Deployed)outcome).Deployment;
+    }
+
+    /// <summary>On the process's own L1 a deployment takes seconds, so its steps are not worth a line each.</summary>
+    private void ForwardWarning(string line)
+    {
+        if (line.StartsWith("warning:", StringComparison.Ordinal))
+        {
+            options.Progress?.Invoke(line);
+        }
     }
 
     public async ValueTask DisposeAsync()

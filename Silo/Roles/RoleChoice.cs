@@ -33,12 +33,12 @@ internal sealed class RoleChoice(Participation participation, SiloOptions silo)
     /// <summary>Whether an installation gets its rollup from a peer.</summary>
     public static bool NeedsPeer(Participation participation) => participation != Participation.Founder;
 
-    /// <summary>What a process says once it has started.</summary>
-    public static string Describe(Participation participation) => participation switch
+    /// <summary>What a process says once it has started; null for nothing.</summary>
+    public static string? Describe(Participation participation) => participation switch
     {
         Participation.Member => "running as a member of the committee",
         Participation.Follower => "running as a follower",
-        _ => "running",
+        _ => null,
     };
 
     /// <summary>The role of a process of the installation that deployed the rollup.</summary>

@@ -62,7 +62,7 @@ internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = 
         }
 
         _processes.Start(0);
-        await UntilAsync(async () => _processes.AllRun() && (await _http.GetAsync($"{Gateway}/health/live", cancellationToken)).IsSuccessStatusCode, "the gateway answers", cancellationToken);
+        await UntilAsync(async () => _processes.AllRun() && (await _http.GetAsync($"{Gateway}/api/v1/network", cancellationToken)).IsSuccessStatusCode, "the gateway answers", cancellationToken);
         await UntilAsync(async () => (await AskAsync("eth_blockNumber", [], cancellationToken))?.GetValue<string>() is { Length: > 0 }, "the chain stands", cancellationToken);
         await UntilAsync(() => AreReadyAsync(cancellationToken), "all silos are ready", cancellationToken);
         long ready = Stopwatch.GetTimestamp();

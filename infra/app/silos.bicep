@@ -122,11 +122,10 @@ resource silos 'Microsoft.App/containerApps@2024-03-01' = [for i in range(0, cou
               periodSeconds: 8
               failureThreshold: 30
             }
-            // Six minutes, because a process that installs a snapshot does not answer yet.
+            // It answers during the whole start. Five minutes, because a restart loses the data folder.
             {
               type: 'Liveness'
               httpGet: { path: '/health/live', port: 8080 }
-              initialDelaySeconds: 60
               periodSeconds: 30
               failureThreshold: 10
             }

@@ -1,4 +1,6 @@
 using System.Net;
+using System.Net.Sockets;
+using System.Text.Json;
 using Cloud.Host.Tests.Fleet;
 using Cloud.Silo;
 using Cloud.Testing;
@@ -11,6 +13,27 @@ public sealed class FundedStartTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("funded-start-").FullName;
 
     public void Dispose() => HostProcess.DeleteFolder(_folder);
+
+    [Fact]
+    public async Task A_node_that_waits_for_L1_at_its_start_is_alive_and_not_ready()
+    {
+        // It accepts connections, and answers none.
+        using TcpListener l1 = new(IPAddress.Loopback, 0);
+        l1.Start();
+        using HostProcess host = new(_folder, SiloPorts.FindFree(), "--l1", $"http://{l1.LocalEndpoint}");
+        using HostApi api = new(host.Address);
+        using Socket asked = await l1.AcceptSocketAsync(TestContext.Current.CancellationToken);
+
+        Assert.Equal("ok", $"{(await api.GetAsync("health/live", null)).GetProperty("status")}");
+        foreach (string path in (string[])["health/ready", "api/v1/tips"])
+        {
+            (HttpStatusCode status, JsonElement body) = await api.SendAsync(HttpMethod.Get, path, key: null);
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
+            Assert.Contains("The node is starting", $"{body}", StringComparison.Ordinal);
+        }
+
+        host.KillNow();
+    }
 
     [Fact]
     public async Task A_new_development_chain_is_ready_only_when_its_account_has_its_ETH()
@@ -31,7 +54,9 @@ public sealed class FundedStartTests : IDisposable
 
         string account = $"{TestAccount.Of(0).Address}";
         string balance = $"{await api.CallAsync("rpc", null, "eth_getBalance", account, "latest")}";
+        await host.SaidAsync("Stop with");
         host.KillNow();
+        Assert.True(host.Output.Trim().Split('\n').Count(static line => !line.Contains("warn")) <= 12, host.Output);
         Assert.Contains("0x21e19e0c9bab2400000", balance, StringComparison.Ordinal);
     }
 }

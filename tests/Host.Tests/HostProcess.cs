@@ -29,6 +29,9 @@ internal sealed class HostProcess : IDisposable
 
     public Uri Address { get; }
 
+    /// <summary>What it has printed so far.</summary>
+    public string Output => _program.Output;
+
     /// <summary>Deletes the folder of a node that may have been killed just now.</summary>
     public static void DeleteFolder(string folder)
     {
