@@ -245,7 +245,7 @@ internal static class DoctorCommand
             .Select(static rollup => new Finding(
                 rollup.Text("name")!,
                 rollup.Text("state")!,
-                rollup.Text("state") == "running" ? null
+                rollup.Text("state") is "running" or "stopped" ? null
                     : rollup.Text("reason") ?? rollup.Field("progress").Text("text") ?? "wait until it runs"))
             .Prepend(new Finding("host", "answers", null));
     }

@@ -23,8 +23,8 @@ internal sealed class ForwardedOptions
             new Option<string>("--per-month") { Description = "Monthly quota of JSON-RPC units (default: none)" },
             new Option<string>("--keyless-per-day")
             {
-                Description = "Daily quota of JSON-RPC units without an API key (default: 1000000, but at most a "
-                    + "tenth of the rollup's quota; no access if the host requires keys)",
+                Description = "Daily quota of JSON-RPC units for all callers without an API key (default: a tenth of "
+                    + "the rollup's quota, or else 100000 for each IP address; no access if the host requires keys)",
             },
             .. DeployCommand.Create(terminal).Options
                 .ExceptBy([.. Local, .. command.Options.Select(static own => own.Name)], static one => one.Name),

@@ -23,6 +23,7 @@ internal static partial class RollupCommand
     public static Command Create(Terminal terminal) => new("rollup", $"Manages the rollups of a process that hosts several. Needs its operator's key in {CommonOptions.KeyVariable}.")
     {
         List(terminal), CreateRollup(terminal), Cancel(terminal), Add(terminal), Remove(terminal), Move(terminal),
+        Stop(terminal), Start(terminal), Removed(terminal),
     };
 
     private static Command List(Terminal terminal)
@@ -118,22 +119,19 @@ internal static partial class RollupCommand
         Option<FileInfo?> backup = new("--backup") { Description = "Backup file for its keys and deployment, for cloud rollup add or cloud restore elsewhere" };
         Option<bool> force = Force();
         const string Description = "Waits until a rollup's transactions are on L1, then stops and removes it. "
-            + "Its data folder is kept on the machine, beside the others.";
+            + "The host keeps its folder, and cloud rollup removed gives its backup again.";
         Command remove = new("remove", Description) { name, backup, force, url };
         remove.SetAction((arguments, cancellationToken) => With(terminal, arguments.GetRequiredValue(url), async client =>
         {
             client.Patience = ChangePatience;
-            string path = RemovalPath(arguments.GetRequiredValue(name), arguments.GetValue(force));
-            (byte[]? content, string? refusal) =
-                await client.OperateAsync(HttpMethod.Delete, path, null, cancellationToken).ConfigureAwait(false);
-            if (content is null)
+            string rollup = arguments.GetRequiredValue(name);
+            if (await TakeAsync(terminal, client, rollup, arguments.GetValue(force), cancellationToken)
+                .ConfigureAwait(false) is not { } content)
             {
-                return Fail(terminal, refusal!);
+                return ExitCode.Wrong;
             }
 
-            return arguments.GetValue(backup) is { } file
-                ? Keep(terminal, arguments.GetRequiredValue(name), content, file)
-                : ExitCode.Right;
+            return arguments.GetValue(backup) is { } file ? Keep(terminal, rollup, content, file) : ExitCode.Right;
         }));
         return remove;
     }
@@ -192,11 +190,10 @@ internal static partial class RollupCommand
                 return Fail(terminal, refusal ?? $"the target has a rollup {rollup} already");
             }
 
-            string path = RemovalPath(rollup, arguments.GetValue(force));
-            (byte[]? content, refusal) =
-                await from.OperateAsync(HttpMethod.Delete, path, null, cancellationToken).ConfigureAwait(false);
+            byte[]? content = await TakeAsync(terminal, from, rollup, arguments.GetValue(force), cancellationToken)
+                .ConfigureAwait(false);
             int code = content is null
-                ? Fail(terminal, refusal!)
+                ? ExitCode.Wrong
                 : await HandOverAsync(terminal, from, target, rollup, content).ConfigureAwait(false);
             return code == ExitCode.Right
                 ? await AwaitBlockAsync(terminal, target, rollup, cancellationToken).ConfigureAwait(false)
@@ -211,9 +208,9 @@ internal static partial class RollupCommand
     {
         Following start = new(
             StartFailureTimeout,
-            $"the new host has {name}, has built no block, and keeps trying. Mend the cause and see cloud rollup list, "
+            $"the host has {name}, has built no block, and keeps trying. Mend the cause and see cloud rollup list, "
                 + "or take it elsewhere with cloud rollup move --force",
-            ($"{name} was removed from the new host", "ask who removed it for the backup"));
+            ($"{name} was removed from the host", "cloud rollup removed has its backup"));
         if (await FollowAsync(terminal, host, name, start, cancellationToken).ConfigureAwait(false) is null)
         {
             return ExitCode.Wrong;
@@ -263,10 +260,8 @@ internal static partial class RollupCommand
 
     private static Option<bool> Force() => new("--force")
     {
-        Description = "Do not wait for L1: transactions that are not on L1 are lost, even preconfirmed ones",
+        Description = "Do not wait for L1: transactions that are not on L1 can be lost, even preconfirmed ones",
     };
-
-    private static string RemovalPath(string name, bool isForced) => isForced ? $"{Path(name)}?force=true" : Path(name);
 
     private static Argument<string> Name() => new("name") { Description = "The rollup's name: lowercase letters, digits and hyphens" };
 

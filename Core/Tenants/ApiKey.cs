@@ -9,10 +9,11 @@ namespace Cloud.Tenants;
 /// <param name="Quota">What may be used up with it; null for no bound.</param>
 /// <param name="MaxEther">Most that its validators may cost altogether, in ETH; see <see cref="EtherLimit"/>.</param>
 /// <param name="Makers">The bounded keys above it, whose bounds hold for it too; null for none.</param>
+/// <param name="MadeBy">Name of the key that created it; null where that was not recorded.</param>
 [GenerateSerializer, Immutable, Alias("ApiKey")]
 internal sealed record ApiKey(
     string Id, string Hash, ApiScope Scopes, RateLimit? Rate, DateTimeOffset? ExpiresAt, KeyQuota? Quota = null,
-    decimal? MaxEther = null, KeyMaker[]? Makers = null)
+    decimal? MaxEther = null, KeyMaker[]? Makers = null, string? MadeBy = null)
 {
     /// <summary>Name of the host's key. It comes from the configuration alone, and is never stored.</summary>
     public const string ConfiguredId = "configured-operator";
@@ -24,6 +25,9 @@ internal sealed record ApiKey(
     /// <summary>The host's ETH that it may spend: none unless it was given some, or it is the host's.</summary>
     /// <returns>Null for no bound.</returns>
     public decimal? EtherLimit() => MaxEther ?? (Allows(ApiScope.Host) ? null : 0);
+
+    /// <summary>Name of the key that created it, as far as that is known.</summary>
+    public string? Creator() => MadeBy ?? Makers?.LastOrDefault()?.Id;
 
     /// <summary>Whether a bounded key of a name is above it.</summary>
     public bool IsMadeBy(string id) => Makers?.Any(maker => maker.Id == id) == true;

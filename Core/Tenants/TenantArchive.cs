@@ -15,6 +15,9 @@ internal sealed record TenantArchive(
     /// <summary>The books. Files of earlier releases have none.</summary>
     public Copy<RollupBooks> Books { get; init; } = new(0, RollupBooks.Empty);
 
+    /// <summary>The webhooks, in the place of those of <see cref="Config"/>; null if they are not encrypted.</summary>
+    public SealedHooks? SealedHooks { get; init; }
+
     /// <summary>How files have the tenants' state. A missing or null field is an error, not a default.</summary>
     public static JsonSerializerOptions Json { get; } = new()
     {
@@ -98,3 +101,6 @@ internal sealed record TenantArchive(
         public RestorePart Restore() => new(T.Part, new TenantRecord(Version, State));
     }
 }
+
+/// <summary>Webhooks in AES-256-GCM, under the key of a keystore of version 3.</summary>
+internal sealed record SealedHooks(string Keystore, byte[] Nonce, byte[] Text, byte[] Tag);

@@ -9,6 +9,7 @@ namespace Cloud.Tenants;
 /// <param name="BuilderMode">The external builder's mode as an operator has set it; null if none has.</param>
 /// <param name="RollupQuota">For all JSON-RPC requests together; null for none.</param>
 /// <param name="KeylessQuota">For all JSON-RPC requests without a key together; null for none.</param>
+/// <param name="KeylessPerAddress">Most units a day for each IP address without a key; null for no such limit.</param>
 [GenerateSerializer, Immutable, Alias("TenantConfig")]
 internal sealed record TenantConfig(
     ImmutableArray<ApiKey> Keys,
@@ -16,7 +17,8 @@ internal sealed record TenantConfig(
     ImmutableArray<string> Imported,
     string? BuilderMode = null,
     KeyQuota? RollupQuota = null,
-    KeyQuota? KeylessQuota = null)
+    KeyQuota? KeylessQuota = null,
+    long? KeylessPerAddress = null)
     : ITenantState<TenantConfig>
 {
     /// <summary>Most API keys. A key takes about 150 bytes here, and 130 in the usage.</summary>
@@ -39,6 +41,21 @@ internal sealed record TenantConfig(
 
     /// <summary>Whether a key that a gateway's copy still had is deleted.</summary>
     public bool IsRevoked(ApiKey key) => key.Id != ApiKey.ConfiguredId && !Keys.Any(known => known.Hash == key.Hash);
+
+    /// <summary>The keys that a key has made, those that they have made, and the webhooks of them all.</summary>
+    public (ImmutableArray<ApiKey> Keys, ImmutableArray<StoredWebhook> Hooks) MadeBy(ApiKey maker)
+    {
+        // A deleted key's name is free, so its new holder must not reach keys with more rights than its own.
+        ILookup<string?, ApiKey> byCreator = Keys.Where(key => maker.Allows(key.Scopes)).ToLookup(key => key.Creator());
+        HashSet<string> names = [maker.Id];
+        List<ApiKey> made = [maker];
+        for (int next = 0; next < made.Count; next++)
+        {
+            made.AddRange(byCreator[made[next].Id].Where(key => names.Add(key.Id)));
+        }
+
+        return ([.. made.Skip(1)], Hooks.RemoveAll(hook => hook.Owner is null || !names.Contains(hook.Owner)));
+    }
 
     /// <summary>The names that have usage. That of a deleted key stays as long as another key counts for it.</summary>
     public ImmutableHashSet<string> Accounts() =>
@@ -80,20 +97,31 @@ internal sealed record ReplaceKey(ApiKey Before, ApiKey After, ApiKey Changer) :
 
 /// <summary>Sets the quota of the whole rollup, or of its requests without a key.</summary>
 [GenerateSerializer, Immutable, Alias("SetQuota")]
-internal sealed record SetQuota(bool IsKeyless, KeyQuota? Quota) : ITenantCommand<TenantConfig>
+internal sealed record SetQuota(bool IsKeyless, KeyQuota? Quota, long? PerAddress) : ITenantCommand<TenantConfig>
 {
     /// <inheritdoc/>
-    public TenantChange<TenantConfig> Apply(TenantConfig state, DateTimeOffset now) =>
-        new(IsKeyless ? state with { KeylessQuota = Quota } : state with { RollupQuota = Quota }, IsDated: true);
+    public TenantChange<TenantConfig> Apply(TenantConfig state, DateTimeOffset now) => new(
+        IsKeyless
+            ? state with { KeylessQuota = Quota, KeylessPerAddress = PerAddress }
+            : state with { RollupQuota = Quota },
+        IsDated: true);
 }
 
-/// <summary>Deletes the key with a hash.</summary>
+/// <summary>Deletes the key with a hash, and if wanted all that it has made up to that moment.</summary>
 [GenerateSerializer, Immutable, Alias("RemoveKey")]
-internal sealed record RemoveKey(string Hash) : ITenantCommand<TenantConfig>
+internal sealed record RemoveKey(string Hash, bool Cascades = false) : ITenantCommand<TenantConfig>
 {
     /// <inheritdoc/>
-    public TenantChange<TenantConfig> Apply(TenantConfig state, DateTimeOffset now) =>
-        new(state with { Keys = state.Keys.RemoveAll(key => key.Hash == Hash) }, IsDated: true);
+    public TenantChange<TenantConfig> Apply(TenantConfig state, DateTimeOffset now)
+    {
+        if (Cascades && state.Keys.FirstOrDefault(key => key.Hash == Hash) is { } maker)
+        {
+            (ImmutableArray<ApiKey> keys, ImmutableArray<StoredWebhook> hooks) = state.MadeBy(maker);
+            state = state with { Keys = state.Keys.RemoveRange(keys), Hooks = state.Hooks.RemoveRange(hooks) };
+        }
+
+        return new(state with { Keys = state.Keys.RemoveAll(key => key.Hash == Hash) }, IsDated: true);
+    }
 }
 
 /// <summary>Adds a webhook, if the rollup and the owner have fewer than they may have.</summary>

@@ -30,7 +30,7 @@ internal sealed class RateGate(LimitOptions options, ClientLimiter limiter, Usag
     public RateRefusal? TryTakeCall(in ClientId client, double cost)
     {
         TenantConfig config = usage.Config;
-        if (config is { RollupQuota: null, KeylessQuota: null })
+        if (config is { RollupQuota: null, KeylessQuota: null, KeylessPerAddress: null })
         {
             return TryTake(in client, cost);
         }
@@ -38,16 +38,18 @@ internal sealed class RateGate(LimitOptions options, ClientLimiter limiter, Usag
         KeyMaker rollup = new(TenantConfig.RollupAccount, null, config.RollupQuota, null);
         return TryTakeRate(in client, cost) ?? (client.Key is { } key
             ? TryUse(key, client.Quota, cost, [.. client.ApiKey?.Makers ?? [], rollup])
-            : TryTakeShare(in client, config.KeylessQuota, cost)
+            : TryTakeShare(in client, config, cost)
                 ?? TryUse(TenantConfig.KeylessAccount, config.KeylessQuota, cost, [rollup]));
     }
 
     private bool IsExempt(in ClientId client) =>
         client.Key is null && options.ExemptLoopback && IPAddress.IsLoopback(client.Address);
 
-    private RateRefusal? TryTakeShare(in ClientId client, KeyQuota? quota, double cost)
+    private RateRefusal? TryTakeShare(in ClientId client, TenantConfig config, double cost)
     {
-        double share = (quota?.PerDay ?? (quota?.PerMonth / DaysPerMonth) ?? 0) * AddressShare;
+        KeyQuota? quota = config.KeylessQuota;
+        double? tenth = (quota?.PerDay ?? (quota?.PerMonth / DaysPerMonth)) * AddressShare;
+        double share = (config.KeylessPerAddress is { } own ? Math.Min(own, tenth ?? own) : tenth) ?? 0;
         RateLimit limit = new(share / TimeSpan.SecondsPerDay, share);
         return IsExempt(in client) || _shares.TryTake(client.Partition, in limit, cost, out TimeSpan wait) ? null : new(
             wait, FormattableString.Invariant($"quota exceeded: an address without a key has {share:F0} units a day"));

@@ -46,6 +46,9 @@ internal sealed partial class IdempotentRequests(
     /// <summary>Secret bytes that every attempt of a request has; null without an idempotency key.</summary>
     public static byte[]? SeedOf(HttpContext context) => context.Features.Get<Seed>()?.Bytes;
 
+    /// <summary>Whether an earlier attempt of a request has ended without an answer.</summary>
+    public static bool IsRepeated(HttpContext context) => context.Features.Get<Seed>()?.IsRepeated == true;
+
     /// <summary>Answers a request whose API key is allowed to make it.</summary>
     /// <param name="context">The request.</param>
     /// <param name="terms">Who asks, and what the route needs.</param>
@@ -181,17 +184,19 @@ internal sealed partial class IdempotentRequests(
                 Send(status, StatusJson.Read<Answer>(secrets.Decrypt(box)), isReplay: true),
             { Status: { } status } => Refuse(
                 Problems.Pruned($"The request was executed with status {status}. Its answer was too long to keep.")),
-            var entry when entry.Runner == runner => await ExecuteAsync(context, secrets, entry, change),
+            var entry when entry.Runner == runner =>
+                await ExecuteAsync(context, secrets, entry, !entry.Salt.SequenceEqual(salt), change),
             _ => Refuse(Running),
         };
     }
 
     private async Task<RequestDelegate> ExecuteAsync(
-        HttpContext context, RequestSecrets secrets, StoredRequest entry, Func<Task<RequestDelegate>> change)
+        HttpContext context, RequestSecrets secrets, StoredRequest entry, bool isRepeated,
+        Func<Task<RequestDelegate>> change)
     {
         CancellationToken aborted = context.RequestAborted;
         context.RequestAborted = stopping;
-        context.Features.Set(new Seed(secrets.SeedOf(entry.Salt)));
+        context.Features.Set(new Seed(secrets.SeedOf(entry.Salt), isRepeated));
         EndRequest end = new(entry.Id, entry.Runner!.Value, null, null);
         RenewRequest renewal = new(end.Id, end.Runner);
         TimeSpan pace = TenantRequests.Lease / 3;
@@ -242,7 +247,7 @@ internal sealed partial class IdempotentRequests(
         public int MaxBody { get; init; } = UsualBody;
     }
 
-    private sealed record Seed(byte[] Bytes);
+    private sealed record Seed(byte[] Bytes, bool IsRepeated);
 
     private sealed record Answer(string? ContentType, string? Location, byte[] Body);
 }

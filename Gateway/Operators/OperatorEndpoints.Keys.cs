@@ -63,7 +63,8 @@ internal sealed partial class OperatorEndpoints
     }
 
     private string[] WarningsOf(ApiKey key) =>
-        key.Quota is not null && !keys.RequiresKey && keys.Present.Config.KeylessQuota is null
+        key.Quota is not null && !keys.RequiresKey
+        && keys.Present.Config is { KeylessQuota: null, KeylessPerAddress: null }
             ? ["Requests without a key have no quota, so a client can avoid this one by leaving its key out. "
                 + "Set one with PUT quotas/keyless, or under Usage in the console."]
             : [];
@@ -73,6 +74,20 @@ internal sealed partial class OperatorEndpoints
         JsonNode document = JsonSerializer.SerializeToNode(KeyDocument(key), StatusJson.Options)!;
         document["warnings"] = JsonSerializer.SerializeToNode(WarningsOf(key));
         return document;
+    }
+
+    /// <summary>What a revocation would leave behind, or take along.</summary>
+    private Task<object> ReadMadeAsync(HttpContext context) =>
+        WithKeyAsync(context, key => Task.FromResult(MadeBy(key)));
+
+    private object MadeBy(ApiKey key)
+    {
+        var made = keys.Present.Config.MadeBy(key);
+        return new
+        {
+            Keys = made.Keys.Select(static one => one.Id).ToArray(),
+            Webhooks = made.Hooks.Select(static one => one.Id).ToArray(),
+        };
     }
 
     private async Task<object> CreateKeyAsync(HttpContext context)
@@ -113,7 +128,8 @@ internal sealed partial class OperatorEndpoints
 
         ApiKey maker = KeyOf(context);
         string secret = KeyCache.NewSecret();
-        ApiKey wanted = WithLimits(new(id, KeyCache.HashOf(secret), scopes, null, null), request, maker);
+        ApiKey wanted = WithLimits(
+            new(id, KeyCache.HashOf(secret), scopes, null, null, MadeBy: maker.Id), request, maker);
         KeyGrant grant = KeyGrant.Of(maker, wanted, UsualRate);
         if (grant is KeyGrant.Refused refused)
         {
@@ -176,10 +192,17 @@ internal sealed partial class OperatorEndpoints
 
     private Task<object> RemoveKeyAsync(HttpContext context) => WithKeyAsync(context, async key =>
     {
-        await ChangeConfigAsync(new RemoveKey(key.Hash));
+        string? cascade = context.Request.Query["cascade"];
+        if (cascade is not (null or "true" or "false"))
+        {
+            return Problems.Invalid("cascade", "cascade is true or false.");
+        }
+
+        object made = MadeBy(key);
+        await ChangeConfigAsync(new RemoveKey(key.Hash, Cascades: cascade == "true"));
         await store.ExecuteAsync(new RetainUsage([.. keys.Present.Accounts]), CancellationToken.None);
         await usage.SyncAsync(CancellationToken.None);
-        return new { key.Id, Removed = true };
+        return new { key.Id, Removed = true, Made = made };
     });
 
     private async Task<object> WithKeyAsync(HttpContext context, Func<ApiKey, Task<object>> change)

@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Cloud.Gateway.Keys;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Status.Documents;
@@ -27,17 +29,16 @@ internal sealed partial class OperatorEndpoints
     {
         await usage.SyncAsync(context.RequestAborted);
         TenantConfig config = keys.Present.Config;
-        return new
-        {
-            Rollup = UsageOf(TenantConfig.RollupAccount, config.RollupQuota),
-            Keyless = UsageOf(TenantConfig.KeylessAccount, config.KeylessQuota),
-        };
+        JsonNode keyless = JsonSerializer.SerializeToNode(
+            UsageOf(TenantConfig.KeylessAccount, config.KeylessQuota), StatusJson.Options)!;
+        keyless["perAddress"] = config.KeylessPerAddress;
+        return new { Rollup = UsageOf(TenantConfig.RollupAccount, config.RollupQuota), Keyless = keyless };
     }
 
     private async Task<object> SetQuotaAsync(HttpContext context, bool isKeyless)
     {
         const string Expected = """JSON such as {"perDay": 100000}""";
-        if (!TryParse(await ReadAsync(context), Expected, out KeyQuota? quota, out ProblemDocument? refusal))
+        if (!TryParse(await ReadAsync(context), Expected, out QuotaRequest? quota, out ProblemDocument? refusal))
         {
             return refusal;
         }
@@ -47,12 +48,19 @@ internal sealed partial class OperatorEndpoints
             return Problems.Invalid(quota.PerDay < 0 ? "perDay" : "perMonth", "A quota is a number of units from 0.");
         }
 
+        if (quota.PerAddress is { } each && (each < 1 || !isKeyless))
+        {
+            return Problems.Invalid("perAddress", "perAddress is a number of units from 1, for quotas/keyless.");
+        }
+
         if (services.GetRequiredService<KeyOptions>().RequireForRpc && !KeyOf(context).Allows(ApiScope.Host))
         {
             return Problems.Forbidden("The host requires a key for JSON-RPC, so this needs the scope host.");
         }
 
-        await ChangeConfigAsync(new SetQuota(isKeyless, KeyQuota.Of(quota.PerDay, quota.PerMonth)));
+        await ChangeConfigAsync(new SetQuota(isKeyless, KeyQuota.Of(quota.PerDay, quota.PerMonth), quota.PerAddress));
         return await ReadQuotasAsync(context);
     }
+
+    private sealed record QuotaRequest(long? PerDay, long? PerMonth, long? PerAddress);
 }

@@ -34,7 +34,8 @@ internal sealed partial class OperatorEndpoints
 
         await usage.SyncAsync(context.RequestAborted);
         context.Response.ContentType = export.ContentType;
-        return export.Write([(services.GetRequiredService<StatusOptions>().Name, usage.Stored)]);
+        string name = services.GetRequiredService<StatusOptions>().Name;
+        return export.Write([new(name, usage.Stored, _hosted?.Payments ?? [])]);
     }
 
     private object UsageOf(ApiKey key) => UsageOf(key.Id, key.Quota);

@@ -201,6 +201,12 @@ internal sealed partial class OperatorEndpoints
         HostedOutcome.Asked asked => asked.Outcome switch
         {
             ValidatorOutcome.Done done => await DescribeAsync(context, done.Validator),
+
+            // An attempt of this request that a crash has ended made this exit or this withdrawal.
+            ValidatorOutcome.Refused earlier when IdempotentRequests.IsRepeated(context) && earlier
+                is { Why: ValidatorRefusal.CannotLeave, Validator.Status: RegistrationStatus.Exiting }
+                or { Why: ValidatorRefusal.HasNotLeft, Validator.Status: RegistrationStatus.None } =>
+                await DescribeAsync(context, earlier.Validator),
             ValidatorOutcome.Refused { Why: ValidatorRefusal.OthersWithdraw } refused => Problems.Invalid(
                 "address", $"It is refused: {refused.Message}. The withdrawer sends the validator's exitCall on L1."),
             ValidatorOutcome.Refused { Why: ValidatorRefusal.WouldStopChain } refused => Problems.Invalid(

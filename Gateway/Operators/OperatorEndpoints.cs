@@ -75,6 +75,7 @@ internal sealed partial class OperatorEndpoints(
         application.MapPost($"{Root}/keys", Guarded(ApiScope.Operator, "create-key", CreateKeyAsync));
         application.MapDelete($"{Root}/keys/{{id}}", Guarded(ApiScope.Operator, "remove-key", RemoveKeyAsync));
         application.MapPatch($"{Root}/keys/{{id}}", Guarded(ApiScope.Operator, "change-key", ChangeKeyAsync));
+        application.MapGet($"{Root}/keys/{{id}}/made", Guarded(ApiScope.Operator, null, ReadMadeAsync));
         application.MapPost($"{Root}/keys/{{id}}/rotate", Guarded(ApiScope.Operator, "rotate-key", RotateKeyAsync));
         MapQuotas(application);
         MapValidators(application);
@@ -192,6 +193,7 @@ internal sealed partial class OperatorEndpoints(
         key.Quota?.PerDay,
         key.Quota?.PerMonth,
         MaxEther = key.EtherLimit(),
+        MadeBy = key.Creator(),
         CountsFor = (key.Makers ?? []).Select(maker => maker.Id).ToImmutableArray(),
     };
 

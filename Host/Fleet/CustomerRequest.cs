@@ -14,8 +14,8 @@ internal abstract record CustomerRequest
     private const decimal DefaultBudget = 10;
     private const int MaxTitle = 64;
 
-    // An address gets a tenth, which is about a request a second.
-    private const long DefaultKeylessPerDay = 1_000_000;
+    // About a request a second.
+    private const long DefaultPerAddress = 100_000;
 
     /// <summary>What dashboard and wallets call the chain.</summary>
     public string? Title { get; init; }
@@ -30,6 +30,9 @@ internal abstract record CustomerRequest
 
     public decimal? BudgetEther { get; init; }
 
+    /// <summary>See <see cref="RequestMarks"/>. It comes from a header, and is no field of the body.</summary>
+    internal string? Mark { get; init; }
+
     /// <summary>The budget in wei; null where it is no amount.</summary>
     internal UInt256? Budget => new RequestFields().Ether("budgetEther", BudgetEther ?? DefaultBudget);
 
@@ -38,13 +41,15 @@ internal abstract record CustomerRequest
     /// <param name="requiresKeys">Whether the host requires keys, which a default must not undo.</param>
     internal void SaveQuotas(string folder, bool requiresKeys)
     {
-        // A tenth at most, because strangers must not use up what the rollup's keys need.
+        // Enough addresses can use up any common quota. So there is one only where it protects the rollup's keys.
         long daily = Math.Min(PerDay ?? long.MaxValue, (PerMonth ?? long.MaxValue) / 31);
-        long usual = Math.Clamp(daily / 10, 1, DefaultKeylessPerDay);
+        long? tenth = requiresKeys || (PerDay ?? PerMonth) is null ? null : Math.Max(1, daily / 10);
+        KeyQuota? common = KeyQuota.Of(KeylessPerDay ?? tenth, null);
         TenantConfig config = TenantConfig.Empty with
         {
             RollupQuota = KeyQuota.Of(PerDay, PerMonth),
-            KeylessQuota = KeyQuota.Of(KeylessPerDay ?? (requiresKeys ? null : usual), null),
+            KeylessQuota = common,
+            KeylessPerAddress = common is null && !requiresKeys ? DefaultPerAddress : null,
         };
         byte[] json = JsonSerializer.SerializeToUtf8Bytes(TenantArchive.Of(config), TenantArchive.Json);
         DurableFile.Write(Path.Combine(folder, RollupBackup.TenantsFile), json, isPrivate: true);

@@ -14,8 +14,9 @@ internal sealed partial class FleetFront
         WithBodyAsync<CreationRequest>(request, async body =>
         {
             CancellationToken aborted = request.HttpContext.RequestAborted;
-            FleetChange change = RefuseOwnName(body?.Name, request)
-                ?? await _fleet.CreateAsync(body ?? new(), aborted).ConfigureAwait(false);
+            body = (body ?? new()) with { Mark = RequestMarks.Of(request) };
+            FleetChange change = RefuseOwnName(body.Name, request)
+                ?? await _fleet.CreateAsync(body, aborted).ConfigureAwait(false);
             return await AnswerAsync(change, request, wait, aborted).ConfigureAwait(false);
         });
 
@@ -23,18 +24,15 @@ internal sealed partial class FleetFront
         WithBodyAsync<GuestRequest>(request, async body =>
         {
             CancellationToken aborted = request.HttpContext.RequestAborted;
+            body = (body ?? new()) with { Mark = RequestMarks.Of(request) };
             FleetChange change = RefuseOwnName(name, request)
-                ?? await _fleet.AddGuestAsync(name, body ?? new(), joins, aborted).ConfigureAwait(false);
+                ?? await _fleet.AddGuestAsync(name, body, joins, aborted).ConfigureAwait(false);
             return await AnswerAsync(change, request, wait, aborted).ConfigureAwait(false);
         });
 
     private Task<IResult> SetBuilderAsync(string name, HttpRequest request) =>
-        WithBodyAsync<BuilderRequest>(request, async body =>
-        {
-            CancellationToken aborted = request.HttpContext.RequestAborted;
-            FleetChange change = await _fleet.SetBuilderAsync(name, body ?? new(""), aborted).ConfigureAwait(false);
-            return change is FleetChange.Done ? await ReadAsync(name, request).ConfigureAwait(false) : ResultOf(change);
-        });
+        WithBodyAsync<BuilderRequest>(request, body =>
+            ShowAsync(_fleet.SetBuilderAsync(name, body ?? new(""), request.HttpContext.RequestAborted), request));
 
     private async Task<IResult> WithBodyAsync<T>(HttpRequest request, Func<T?, Task<IResult>> answer)
     {
@@ -117,6 +115,7 @@ internal sealed partial class FleetFront
         {
             using HttpRequestMessage ask = new(HttpMethod.Post, new Uri(address, "operator/v1/keys"));
             ask.Headers.TryAddWithoutValidation("Authorization", request.Headers.Authorization.ToString());
+            ask.Headers.Add("Idempotency-Key", RequestMarks.Of(request) is { } mark ? [mark] : []);
             ask.Content = JsonContent.Create(new { id = "admin", scopes = (string[])["operator"], maxEther = 0 });
             try
             {
@@ -138,9 +137,9 @@ internal sealed partial class FleetFront
         return document with { Reason = $"Its first key was not made ({failure}). Create one with POST keys." };
     }
 
-    private async Task<IResult> CancelAsync(string name, CancellationToken aborted)
+    private async Task<IResult> CancelAsync(string name, HttpRequest request, CancellationToken aborted)
     {
-        FleetChange change = await _fleet.CancelAsync(name, aborted).ConfigureAwait(false);
+        FleetChange change = await _fleet.CancelAsync(name, RequestMarks.Of(request), aborted).ConfigureAwait(false);
         return change is FleetChange.Done ? Results.Json(new { name, cancelled = true }) : ResultOf(change);
     }
 

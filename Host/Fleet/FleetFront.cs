@@ -69,7 +69,10 @@ internal sealed partial class FleetFront : IAsyncDisposable
         IdempotencyFilter once = new(options, _application.Lifetime.ApplicationStopping);
         host.AddEndpointFilter(_key).AddEndpointFilter(once);
         host.MapGet("/requests/{id}", once.FindAsync);
-        host.MapGet("/usage", (HttpRequest request) => FleetUsage.ExportAsync(_fleet.All, request));
+        host.MapGet("/usage", (HttpRequest request) => FleetUsage.ExportAsync(_fleet, request));
+        host.MapGet("/removed", () => _fleet.Removed.ToArray());
+        host.MapGet("/removed/{id}", async (string id, CancellationToken aborted) =>
+            ResultOf(await _fleet.ReadRemovedAsync(id, aborted).ConfigureAwait(false)));
         host.MapGet("/payer", ReadPayerAsync);
         operators.MapGet("/", ListAsync);
         operators.MapGet("/{name}", ReadAsync);
@@ -79,6 +82,11 @@ internal sealed partial class FleetFront : IAsyncDisposable
             AddGuestAsync(name, request, wait, joins: false));
         operators.MapPost("/{name}/join", (string name, HttpRequest request, bool? wait) =>
             AddGuestAsync(name, request, wait, joins: true));
+        operators.MapGet("/{name}/stop", ReadStopEffectsAsync);
+        operators.MapPost("/{name}/stop", (string name, HttpRequest request, bool? force) =>
+            ShowAsync(_fleet.StopAsync(name, force == true, request.HttpContext.RequestAborted), request));
+        operators.MapPost("/{name}/start", (string name, HttpRequest request) =>
+            ShowAsync(_fleet.ResumeAsync(name, request.HttpContext.RequestAborted), request));
         operators.MapPut("/{name}/builder", SetBuilderAsync);
         operators.MapPut("/{name}", AddAsync);
         operators.MapDelete("/{name}", RemoveAsync);
@@ -144,6 +152,20 @@ internal sealed partial class FleetFront : IAsyncDisposable
             ? Results.Json(document)
             : Unknown(name);
 
+    /// <summary>Answers a change of a rollup with that rollup.</summary>
+    private async Task<IResult> ShowAsync(Task<FleetChange> changing, HttpRequest request)
+    {
+        FleetChange change = await changing.ConfigureAwait(false);
+        return change is FleetChange.Done done
+            ? await ReadAsync(done.Name, request).ConfigureAwait(false)
+            : ResultOf(change);
+    }
+
+    private async Task<IResult> ReadStopEffectsAsync(string name, CancellationToken aborted) =>
+        await _fleet.ReadStopEffectsAsync(name, aborted).ConfigureAwait(false) is { } effects
+            ? Results.Json(new { effects })
+            : Unknown(name);
+
     /// <summary>The names are those of customers, so only the host gets them.</summary>
     private async Task<IResult> ReadReadyAsync(HttpRequest request) => Results.Json(
         (_key.Admits(request.HttpContext) ? await RollupDocument.AllOfAsync(_fleet, request).ConfigureAwait(false) : [])
@@ -171,7 +193,8 @@ internal sealed partial class FleetFront : IAsyncDisposable
         byte[] backup = new byte[length];
         await request.Body.ReadExactlyAsync(backup, request.HttpContext.RequestAborted).ConfigureAwait(false);
         CancellationToken aborted = request.HttpContext.RequestAborted;
-        return ResultOf(await _fleet.AddAsync(name, backup, current == true, aborted).ConfigureAwait(false));
+        string? mark = RequestMarks.Of(request);
+        return ResultOf(await _fleet.AddAsync(name, backup, current == true, aborted, mark).ConfigureAwait(false));
     }
 
     /// <summary>The body of a request with an idempotency key has been read already, within its own limit.</summary>
@@ -184,9 +207,13 @@ internal sealed partial class FleetFront : IAsyncDisposable
     }
 
     /// <summary>A client that hangs up ends the drain, also with an idempotency key: it wants the backup.</summary>
-    private async Task<IResult> RemoveAsync(string name, bool? force, CancellationToken aborted) => ResultOf(
-        await (force == true ? _fleet.ForceRemoveAsync(name, aborted) : _fleet.RemoveAsync(name, aborted))
-            .ConfigureAwait(false));
+    private async Task<IResult> RemoveAsync(string name, HttpRequest request, bool? force, CancellationToken aborted)
+    {
+        string? mark = RequestMarks.Of(request);
+        Task<FleetChange> removal =
+            force == true ? _fleet.ForceRemoveAsync(name, aborted, mark) : _fleet.RemoveAsync(name, aborted, mark);
+        return ResultOf(await removal.ConfigureAwait(false));
+    }
 
     private Task ForwardAsync(HttpContext context, RequestDelegate next)
     {
@@ -215,10 +242,12 @@ internal sealed partial class FleetFront : IAsyncDisposable
         if (rollup.Address is not { } address)
         {
             // The reason can name paths, and this answer needs no key.
-            string why = rollup.State is HostedState.Failed
-                ? "it has failed, and cloud rollup list shows its operator why"
-                : "it is being started";
-            context.Response.Headers.RetryAfter = "1";
+            (string why, context.Response.Headers.RetryAfter) = rollup.State switch
+            {
+                HostedState.Failed => ("it has failed, and cloud rollup list shows its operator why", "1"),
+                HostedState.Stopped => ("its host has stopped it", "60"),
+                _ => ("it is being started", "1"),
+            };
             await Results.Problem($"The rollup {rollup.Name} does not run: {why}", statusCode: StatusCodes.Status503ServiceUnavailable).ExecuteAsync(context).ConfigureAwait(false);
             return;
         }

@@ -3,12 +3,15 @@ using Cloud.Deployment.Folders;
 using Cloud.Deployment.Provisioning;
 using Cloud.Deployment.Validators;
 using Cloud.Gateway.Eth;
+using Cloud.Gateway.Operators;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Operating;
 using Cloud.Storage;
+using Cloud.Tenants;
 
 namespace Cloud.Host.Fleet;
 
@@ -34,6 +37,9 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1, RollupD
 
     // The contract refused the registration at the last attempt, and none that was signed can still be mined.
     private volatile bool _isRefused;
+
+    // L1 did not say at the start whether the stake is paid. The next start books it, so the order must stay.
+    private bool _isUnbooked;
 
     public GuestNode(RollupHostOptions options, IL1Client l1)
         : this(options, l1, RollupDeployment.Load(options.DataFolder)!)
@@ -74,11 +80,13 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1, RollupD
         {
             await ReadAsync(_validators, token).ConfigureAwait(false);
             Signs = HasStake;
+            await BookStakeAsync(token).ConfigureAwait(false);
         }
         catch (IOException failure)
         {
             // The chain goes on without L1, and may need this seat. The first poll that succeeds corrects the role.
-            Signs = !isOrdered;
+            Signs |= !isOrdered && _validators is [];
+            _isUnbooked = File.Exists(Path.Combine(Folder, StakeOrder.FileName)) && File.Exists(Journal);
             options.Progress?.Invoke($"L1 does not say whether the validator is registered: {failure.Message}");
         }
     }
@@ -100,7 +108,11 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1, RollupD
             await ReadAsync(_validators, token).ConfigureAwait(false);
 
             // A new member must begin to sign even if L1 gives no receipt.
-            await (HasStake && !Signs ? Task.CompletedTask : CloseOrderIfFinalAsync(token)).ConfigureAwait(false);
+            if ((!HasStake || Signs) && !await CloseOrderIfFinalAsync(token).ConfigureAwait(false))
+            {
+                return true;
+            }
+
             if (UpdateOrder() is { IsMined: false } order)
             {
                 if (order.Failure is not null || !HasPayer)
@@ -208,14 +220,50 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1, RollupD
     }
 
     /// <summary>By the receipt, because the validator's whole life can pass while the host is down.</summary>
-    private async Task CloseOrderIfFinalAsync(CancellationToken token)
+    /// <returns>False if it is final, and the node must restart to book it first.</returns>
+    private async Task<bool> CloseOrderIfFinalAsync(CancellationToken token)
     {
+        if (StakeOrder.Load(Folder) is not { } order)
+        {
+            return true;
+        }
+
         // An exit ends it too, because the endpoint may have dropped the receipt.
-        if (StakeOrder.Load(Folder) is { } order
-            && (_validators[0].Validator.WithdrawableAt is not null
-                || await IsFinalAsync(order, token).ConfigureAwait(false)))
+        bool hasLeft = _validators[0].Validator.WithdrawableAt is not null;
+        bool isFinal = !hasLeft && await IsFinalAsync(order, token).ConfigureAwait(false);
+        if (hasLeft || (isFinal && !_isUnbooked))
         {
             File.Delete(Path.Combine(Folder, StakeOrder.FileName));
+        }
+
+        return !(isFinal && _isUnbooked);
+    }
+
+    /// <summary>Lists the host's stake among the node's payments, or not after a reorganisation.</summary>
+    /// <remarks>The node restarts after both, and only before its start does nobody else write that file.</remarks>
+    private async Task BookStakeAsync(CancellationToken token)
+    {
+        if (StakeOrder.Load(Folder) is not { } order)
+        {
+            return;
+        }
+
+        L1Request registration = (await order.StepsAsync(_deployment, _keys, token).ConfigureAwait(false))[^1];
+        List<StepPayment> sent = await StepPayment.ReadAsync(l1, Journal, registration, token).ConfigureAwait(false);
+        PaymentBook book = new(Path.Combine(Folder, RollupBackup.PaymentsFile));
+        Address validator = _keys.Signers[0].Address;
+        ValidatorPayment? booked = book.All.FirstOrDefault(one => one.Validator == validator);
+        StepPayment? paid = sent.Find(one => !one.IsPending && (one.Receipt?.Succeeded ?? IsRegistered));
+        if (paid is not null && booked is null)
+        {
+            UInt256 gas = paid.Receipt is { } mined ? mined.EffectiveGasPrice * mined.GasUsed : default;
+            book.Replace(PaymentBook.Encode(book.All.Add(new(
+                TimeProvider.System.GetUtcNow(), ApiKey.ConfiguredId, validator, "register",
+                paid.Receipt?.TransactionHash ?? default, order.Stake + gas, default))));
+        }
+        else if (paid is null && booked is not null && !IsRegistered)
+        {
+            book.Replace(PaymentBook.Encode(book.All.Remove(booked)));
         }
     }
 

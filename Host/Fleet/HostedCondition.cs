@@ -8,7 +8,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Cloud.Host.Fleet;
 
 /// <summary>What the host's list says of a rollup. It is running only while its own readiness says so.</summary>
-/// <param name="State">starting, running, stuck or failed.</param>
+/// <param name="State">starting, running, stuck, stopped or failed.</param>
 /// <param name="Reason">Why it is stuck or has failed, with the remedy where one is known.</param>
 /// <param name="Step">What a rollup that is starting waits for.</param>
 internal sealed record HostedCondition(string State, string? Reason = null, string? Step = null)
@@ -17,14 +17,23 @@ internal sealed record HostedCondition(string State, string? Reason = null, stri
     private static readonly string[] Passing =
         ["silo", SyncWatch.Name, SyncRules.Rebuilding.Name, SyncWatch.RestoreIncomplete.Name];
 
-    /// <summary>The keys of a running node that need ETH, which is the host's to send.</summary>
+    /// <summary>The keys of a running node that need ETH, or what it means that the node is stopped.</summary>
     internal string[] Warnings { get; private init; } = [];
 
     internal static async Task<HostedCondition> OfAsync(HostedState state)
     {
         if (state is not HostedState.Running running)
         {
-            return state is HostedState.Failed failed ? new("failed", failed.Reason) : new("starting");
+            return state switch
+            {
+                HostedState.Failed failed => new("failed", failed.Reason),
+                HostedState.Stopped { Record: var stop } => new(
+                    "stopped", FormattableString.Invariant($"It was stopped on {stop.At:yyyy-MM-dd 'at' HH:mm} UTC."))
+                {
+                    Warnings = [.. stop.Effects],
+                },
+                _ => new("starting"),
+            };
         }
 
         try

@@ -29,8 +29,9 @@ namespace Cloud.Host.Fleet;
 internal sealed class HostedRollup(string name, RollupHostOptions options, SemaphoreSlim starts, IL1Client? l1 = null)
     : IAsyncDisposable
 {
+    internal const string Force = "--force does not wait, and what is not on L1 can be lost.";
+
     private const int DrainSlots = 10;
-    private const string Force = "--force removes it at once, and loses what is not on L1.";
 
     /// <summary>What the mempool still has after so many slots of a drain is handed over.</summary>
     private const int MempoolSlots = 4;
@@ -87,6 +88,12 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
 
     internal void Start()
     {
+        if (StopRecord.Load(Folder) is { } stop)
+        {
+            _state = new HostedState.Stopped(stop);
+            return;
+        }
+
         DutyLoop life = new(
             new DutyKind("host-rollup"), LiveAsync, token => Task.Delay(_retries.Failed(), TimeProvider.System, token));
         _life = NewRunner().RepeatAllAsync([life with { Timeout = null }], TimeProvider.System, _ended.Token);
@@ -129,7 +136,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
             return await WaitAsync(DrainSlots, () => hold.MayLeave).ConfigureAwait(false)
                 ? await drained(hold).ConfigureAwait(false)
                 : new FleetChange.Refused(
-                    $"What the rollup {name} has accepted did not reach L1 within {DrainSlots} slots; it was not removed.",
+                    $"What the rollup {name} has accepted did not reach L1 within {DrainSlots} slots.",
                     $"Run cloud doctor on it. {Force}");
         }
         finally
@@ -183,7 +190,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
     }
 
     private FleetChange.Refused Unreported(string obstacle) => new(
-        $"The node {name} {obstacle}, and has not reported the promises that it may have lost; it was not removed.",
+        $"The node {name} {obstacle}, and has not reported the promises that it may have lost.",
         $"Try again later, or run cloud doctor on it. {Force}");
 
     /// <summary>Waits for its start, and for its reports of lost promises, which no other host can make.</summary>
@@ -198,14 +205,14 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
             {
                 return new FleetChange.Refused(
                     $"The rollup {name} needs its old blocks to report the promises that it may have lost, and "
-                    + $"{Replica.View.MissingBlocks} are still missing; it was not removed.",
+                    + $"{Replica.View.MissingBlocks} are still missing.",
                     $"Try again later. The alarm history-incomplete says if their restore is stuck. {Force}");
             }
 
             if (TimeProvider.System.GetElapsedTime(asked) > StartPatience)
             {
                 return new FleetChange.Refused(
-                    $"The rollup {name} is still being started; it was not removed.", $"Try again later. {Force}");
+                    $"The rollup {name} is still being started.", $"Try again later. {Force}");
             }
 
             await Task.Delay(DrainPoll, token).ConfigureAwait(false);

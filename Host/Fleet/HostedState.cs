@@ -33,6 +33,10 @@ internal abstract record HostedState
         RollupGrains Grains,
         Func<SlotHold> HoldSlots) : HostedState;
 
+    /// <summary>The host's operator has stopped it, and only a request starts it.</summary>
+    /// <param name="Record">When, and what that means.</param>
+    internal sealed record Stopped(StopRecord Record) : HostedState;
+
     /// <summary>It could not start or go on, and will be tried again.</summary>
     /// <param name="Reason">Why, with the remedy where one is known.</param>
     internal sealed record Failed(string Reason) : HostedState;

@@ -16,7 +16,7 @@ internal sealed class RequestFile(string folder, TimeProvider time)
     {
         lock (_gate)
         {
-            _record ??= new TenantRecord(0, FleetFile.Load<TenantRequests>(folder, Name));
+            _record ??= new TenantRecord(0, Load());
             TenantReply reply = command.ApplyTo(_record, time.GetUtcNow());
             if (reply.Record.Version != _record.Version)
             {
@@ -27,4 +27,9 @@ internal sealed class RequestFile(string folder, TimeProvider time)
             return Task.FromResult(reply);
         }
     }
+
+    /// <summary>The process that had the folder before is dead, so no repetition waits for its leases.</summary>
+    private TenantRequests? Load() => FleetFile.Load<TenantRequests>(folder, Name) is { } stored
+        ? new([.. stored.Entries.Select(static entry => entry with { Runner = null })])
+        : null;
 }

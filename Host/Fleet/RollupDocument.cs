@@ -5,7 +5,7 @@ namespace Cloud.Host.Fleet;
 
 /// <summary>A rollup of a fleet as its API shows it.</summary>
 /// <param name="Name">Its name.</param>
-/// <param name="State">creating, starting, running, stuck or failed.</param>
+/// <param name="State">creating, starting, running, stuck, stopped or failed.</param>
 /// <param name="Rollup">Its contract; null unless it runs.</param>
 /// <param name="ChainId">Null where its genesis cannot be read.</param>
 /// <param name="Reason">Why it is stuck, or its start or a step of its creation has failed.</param>
@@ -74,6 +74,7 @@ internal sealed record RollupDocument(
         }
 
         condition = condition.State == Running ? guest?.Condition ?? condition : condition;
+        bool signs = guest?.Signs ?? state is HostedState.Stopped { Record.WasMember: true };
         return new RollupDocument(
             rollup.Name,
             condition.State,
@@ -84,7 +85,7 @@ internal sealed record RollupDocument(
             UrlsOf(rollup.Name, request),
             [.. fleet.WarningsOf(rollup), .. condition.Warnings, .. guest?.Warnings ?? []])
         {
-            Role = !rollup.IsGuest ? "founder" : guest?.Signs == true ? "member" : "follower",
+            Role = !rollup.IsGuest ? "founder" : signs ? "member" : "follower",
             Validators =
             [
                 .. from one in guest?.Validators ?? []

@@ -51,7 +51,6 @@ internal sealed partial class RollupFleet
 
             (HostedTerms.Load(rollup.Folder) with { Builder = url }).Save(rollup.Folder);
             await rollup.DisposeAsync().ConfigureAwait(false);
-            _rollups.TryRemove(name, out _);
             Host(name, rollup.Folder);
             return new FleetChange.Done(name);
         }

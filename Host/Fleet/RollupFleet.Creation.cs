@@ -44,6 +44,11 @@ internal sealed partial class RollupFleet
     internal Task<FleetChange> CreateAsync(CreationRequest request, CancellationToken token) =>
         ChangeAsync(async () =>
         {
+            if (FindBrought(request.Name, request.Mark) is { } earlier)
+            {
+                return earlier;
+            }
+
             ulong l1ChainId = await new L1Check(FreshL1).ChainIdAsync(token).ConfigureAwait(false);
             RollupPlan defaults = _options.Rollup.Plan.For(l1ChainId) with { ChainId = DrawChainId() };
             request = request with { LongestRest = request.LongestRest ?? UsualRest };
@@ -89,8 +94,13 @@ internal sealed partial class RollupFleet
     }
 
     /// <summary>Abandons a creation. Its folder is kept, since its keys may hold ETH.</summary>
-    internal async Task<FleetChange> CancelAsync(string name, CancellationToken cancellationToken)
+    internal async Task<FleetChange> CancelAsync(string name, string? mark, CancellationToken cancellationToken)
     {
+        if (FindSetAside(name, mark) is not null)
+        {
+            return new FleetChange.Done(name);
+        }
+
         await _changes.WaitAsync(cancellationToken).ConfigureAwait(false);
         RollupCreation? creation = FindCreation(name);
         Task ended = creation?.CancelAsync() ?? Task.CompletedTask;
@@ -109,9 +119,9 @@ internal sealed partial class RollupFleet
         {
             if (_creations.Contains(creation))
             {
-                SetAside(name, creation.Folder);
+                RequestMarks.Add(creation.Folder, mark);
+                RemovedRollup.SetAside(_options.Folder, creation.Folder, TimeProvider.System.GetUtcNow());
                 _creations = _creations.Remove(creation);
-                DurableFolder.Flush(Path.GetDirectoryName(creation.Folder)!);
             }
 
             return new FleetChange.Done(name);
@@ -252,6 +262,7 @@ internal sealed partial class RollupFleet
         FolderDraft draft = new(_options.Folder, validators, _options.Rollup.KeyPassword);
         request.SaveQuotas(draft.Folder, ReadSettings().GetValue("Gateway:Keys:RequireForRpc", false));
         (terms with { Title = request.Title }).Save(draft.Folder);
+        RequestMarks.Add(draft.Folder, request.Mark);
         return draft;
     }
 

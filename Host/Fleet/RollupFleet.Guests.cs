@@ -27,6 +27,11 @@ internal sealed partial class RollupFleet
     internal async Task<FleetChange> AddGuestAsync(
         string name, GuestRequest request, bool joins, CancellationToken token)
     {
+        if (FindBrought(name, request.Mark) is { } earlier)
+        {
+            return earlier;
+        }
+
         RequestFields fields = request.Check(name);
         Address? meant = fields.Account("rollup", request.Rollup ?? (joins ? "" : null));
         Address? withdrawer = fields.Account("withdrawer", request.Withdrawer ?? (joins ? "" : null));
@@ -96,7 +101,7 @@ internal sealed partial class RollupFleet
             : rollup.IsGuest ? "Its validators have not been read yet."
             : null;
         return duty is null ? null : new FleetChange.Refused(
-            $"{rollup.Name} was not removed. {duty}",
+            $"{rollup.Name} must keep running. {duty}",
             "The withdrawer begins the exit with cloud validator exit. --force leaves the seat empty.");
     }
 

@@ -8,7 +8,6 @@ using Cloud.L1.Work;
 using Cloud.Protocol.Crypto;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
-using Cloud.Silo.Operating;
 using Cloud.Storage;
 
 namespace Cloud.Host.Fleet;
@@ -16,9 +15,6 @@ namespace Cloud.Host.Fleet;
 /// <summary>The rollups of a process: each with a silo, storage, keys, quotas and metrics of its own, behind one address. Safe for several threads.</summary>
 internal sealed partial class RollupFleet : IAsyncDisposable
 {
-    /// <summary>How often a removal drains a rollup that builds more while it stops.</summary>
-    private const int MaxDrains = 5;
-
     /// <summary>Folder beside the rollups for those that were removed.</summary>
     public const string RemovedFolder = ".removed";
 
@@ -118,9 +114,11 @@ internal sealed partial class RollupFleet : IAsyncDisposable
     /// <param name="backup">What <c>cloud backup</c> has written, or a removal has given.</param>
     /// <param name="isCurrent">Whether the rollup has not run since, so that none of its API keys is deleted.</param>
     /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="mark">See <see cref="RequestMarks"/>.</param>
     /// <returns>What came of it. The rollup is being started then.</returns>
     public async Task<FleetChange> AddAsync(
-        string name, ReadOnlyMemory<byte> backup, bool isCurrent, CancellationToken cancellationToken = default)
+        string name, ReadOnlyMemory<byte> backup, bool isCurrent, CancellationToken cancellationToken,
+        string? mark = null)
     {
         if (!RollupName.IsValid(name))
         {
@@ -132,12 +130,17 @@ internal sealed partial class RollupFleet : IAsyncDisposable
         try
         {
             string folder = Path.Combine(_options.Folder, name);
-            if (RefuseTaken(name) is { } taken)
+            if (((FleetChange?)FindBrought(name, mark) ?? RefuseTaken(name)) is { } taken)
             {
                 return taken;
             }
 
             // Under a name that no start looks at: what is half there after a crash is nothing.
+            if (Directory.Exists(coming))
+            {
+                Directory.Delete(coming, recursive: true);
+            }
+
             Directory.CreateDirectory(coming);
             string file = Path.Combine(coming, "backup.tar.gz");
             DurableFile.Write(file, backup.Span, isPrivate: true);
@@ -167,6 +170,7 @@ internal sealed partial class RollupFleet : IAsyncDisposable
                 return NoGuestsInCluster;
             }
 
+            RequestMarks.Add(coming, mark);
             Directory.Move(coming, folder);
             Host(name, folder);
             return new FleetChange.Done(name);
@@ -185,42 +189,6 @@ internal sealed partial class RollupFleet : IAsyncDisposable
             _changes.Release();
         }
     }
-
-    /// <summary>Waits until what a rollup has accepted is on L1, then stops it and takes it out.</summary>
-    /// <param name="name">Its name.</param>
-    /// <param name="cancellationToken">Gives up, as long as it has not been stopped; it runs on then.</param>
-    /// <returns>What came of it.</returns>
-    public async Task<FleetChange> RemoveAsync(string name, CancellationToken cancellationToken = default)
-    {
-        if (Find(name) is { IsGuest: true } guest)
-        {
-            return await RefuseSeatedAsync(guest, cancellationToken).ConfigureAwait(false)
-                ?? await guest.RefuseUnreportedAsync(cancellationToken).ConfigureAwait(false)
-                ?? await TakeOutAsync(guest, isDrained: true, cancellationToken).ConfigureAwait(false);
-        }
-
-        for (int attempt = 1; Find(name) is { } rollup; attempt++)
-        {
-            FleetChange change = await rollup
-                .DrainAsync(hold => TakeOutAsync(rollup, isDrained: true, cancellationToken, hold), cancellationToken)
-                .ConfigureAwait(false);
-            if (change is not FleetChange.Refused { WasOvertaken: true } || attempt == MaxDrains)
-            {
-                return change;
-            }
-        }
-
-        return Missing(name);
-    }
-
-    /// <summary>Stops a rollup at once and takes it out. Transactions that are not on L1 stay behind.</summary>
-    /// <param name="name">Its name.</param>
-    /// <param name="cancellationToken">Gives up, as long as it has not begun.</param>
-    /// <returns>What came of it.</returns>
-    public async Task<FleetChange> ForceRemoveAsync(string name, CancellationToken cancellationToken = default) =>
-        Find(name) is { } rollup
-            ? await TakeOutAsync(rollup, isDrained: false, cancellationToken).ConfigureAwait(false)
-            : Missing(name);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -247,81 +215,6 @@ internal sealed partial class RollupFleet : IAsyncDisposable
 
     internal HostedRollup? Find(string name) => _rollups.GetValueOrDefault(name);
 
-    private async Task<FleetChange> TakeOutAsync(
-        HostedRollup rollup, bool isDrained, CancellationToken cancellationToken, SlotHold? hold = null)
-    {
-        string name = rollup.Name;
-        await _changes.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            if (Find(name) != rollup)
-            {
-                return new FleetChange.Unknown(name);
-            }
-
-            await rollup.DisposeAsync().ConfigureAwait(false);
-            _rollups.TryRemove(name, out _);
-            if (isDrained && rollup.IsGuest
-                && (await RefuseSeatedAsync(rollup, CancellationToken.None).ConfigureAwait(false)
-                    ?? rollup.RefuseInRepair()) is { } busy)
-            {
-                // Its registration or a repair began while it stopped.
-                Host(name, rollup.Folder);
-                return busy;
-            }
-
-            if (isDrained && rollup is { IsGuest: false, Replica: { } replica }
-                && (hold?.Replica != replica || !hold.MayLeave))
-            {
-                // A late lock, another member's block or a restart came after the drain.
-                Host(name, rollup.Folder);
-                return new FleetChange.Refused(
-                    $"The rollup {name} built more blocks while stopping; it was not removed.", "Try again.")
-                {
-                    WasOvertaken = true,
-                };
-            }
-
-            if (isDrained && rollup.TenantBackup is { IsFinal: false })
-            {
-                Host(name, rollup.Folder);
-                return new FleetChange.Refused(
-                    $"The API keys and usage of the rollup {name} could not be saved; it was not removed.",
-                    "Check the disk and the database, and try again. --force takes their last copy.");
-            }
-
-            byte[] backup;
-            try
-            {
-                HandedOverPool pool =
-                    isDrained && !rollup.IsGuest ? HandedOverPool.Of(rollup.Replica, rollup.Folder) : new(0, []);
-                backup = RollupHandover.Pack(
-                    rollup.Folder, pool, isDrained, text => _options.Progress?.Invoke($"{name}: warning: {text}"));
-            }
-            catch (StorageException exception)
-            {
-                // Without a backup nobody could go on with it.
-                Host(name, rollup.Folder);
-                return new FleetChange.Refused($"{Path.GetFileName(exception.File)}: {exception.Rule}", exception.Remedy);
-            }
-
-            await (rollup.Guest?.AbandonAsync(CancellationToken.None) ?? Task.CompletedTask).ConfigureAwait(false);
-            SetAside(name, rollup.Folder);
-            return new FleetChange.Removed(backup);
-        }
-        finally
-        {
-            _changes.Release();
-        }
-    }
-
-    private void SetAside(string name, string folder)
-    {
-        string removed = Directory.CreateDirectory(Path.Combine(_options.Folder, RemovedFolder)).FullName;
-        string now = TimeProvider.System.GetUtcNow().ToString("yyyyMMddHHmmssfff", CultureInfo.InvariantCulture);
-        Directory.Move(folder, Path.Combine(removed, $"{name}-{now}"));
-    }
-
     internal IConfigurationRoot ReadSettings() => new ConfigurationBuilder()
         .AddConfiguration(_options.Rollup.Settings ?? new ConfigurationBuilder().Build())
         .AddEnvironmentVariables()
@@ -332,26 +225,25 @@ internal sealed partial class RollupFleet : IAsyncDisposable
         RollupDeployment.Load(other.Folder) is { } known && known.Genesis.Rollup == added.Genesis.Rollup
         && (known.Prover == added.Prover || !(known.IsAdopted || added.IsAdopted)))?.Name;
 
+    /// <summary>Lists a folder, in the place of a rollup of that name that was disposed.</summary>
     private void Host(string name, string folder)
     {
         HostedRollup rollup = new(name, OptionsOf(name, folder), _starts, FreshL1);
-        if (_rollups.TryAdd(name, rollup))
+        rollup.Start();
+        _rollups[name] = rollup;
+        foreach (string warning in WarningsOf(rollup))
         {
-            rollup.Start();
-            foreach (string warning in WarningsOf(rollup))
-            {
-                _options.Progress?.Invoke($"{name}: warning: {warning}");
-            }
+            _options.Progress?.Invoke($"{name}: warning: {warning}");
+        }
 
-            if (_rollups.Count == ManyRollups)
+        if (_rollups.Count == ManyRollups)
+        {
+            // Each checkpoint of each rollup is a blob to prove, which is most of what a quiet one costs.
+            _ = BackgroundWork.RunAsync(static () =>
             {
-                // Each checkpoint of each rollup is a blob to prove, which is most of what a quiet one costs.
-                _ = BackgroundWork.RunAsync(static () =>
-                {
-                    Kzg.EnsureShortBlobTable();
-                    return true;
-                });
-            }
+                Kzg.EnsureShortBlobTable();
+                return true;
+            });
         }
     }
 

@@ -24,6 +24,7 @@ using Cloud.Silo.Providers;
 using Cloud.Silo.Repair;
 using Cloud.Silo.Roles;
 using Cloud.Silo.Rollups;
+using Cloud.Silo.Tenants;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -60,6 +61,7 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
         AddLogging(builder);
         services.AddSingleton(Options.Create(silo));
         services.AddSingleton(Parts.Time).AddSingleton(Parts.Deployment);
+        services.AddSingleton(new WebhookSeal(options.KeyPassword));
         node.AddTo(builder, silo);
         peering.AddTo(services, node.Role.DependsOnPeers);
         blockBuilder?.AddTo(services, node.Replica);

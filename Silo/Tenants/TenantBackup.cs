@@ -9,7 +9,8 @@ namespace Cloud.Silo.Tenants;
 
 /// <summary>Keeps a copy of the tenants' state in the data folder, where a backup or a move finds it.</summary>
 /// <remarks>At the start it first restores each part that is newer in the file than in the grains.</remarks>
-internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistry alarms) : IDutyService
+internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistry alarms, WebhookSeal seal)
+    : IDutyService
 {
     private const long ChangesAhead = 1_000_000;
 
@@ -25,7 +26,7 @@ internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistr
         AlarmSeverity.Degraded,
         "Check the disk, the silos and the database. A backup that is taken now has older API keys and usage.");
 
-    private TenantArchive? _unrestored = Load(file);
+    private TenantArchive? _unrestored = Load(file) is { } stored ? seal.Open(stored, file) : null;
     private TenantArchive? _written;
 
     /// <summary>Whether it has stopped, and the file has the state of that moment.</summary>
@@ -33,7 +34,7 @@ internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistr
 
     private static TimeProvider Time => TimeProvider.System;
 
-    /// <summary>Reads the file; null where there is none.</summary>
+    /// <summary>Reads the file, and leaves its webhooks encrypted; null where there is none.</summary>
     /// <exception cref="StorageException">It is damaged.</exception>
     public static TenantArchive? Load(string file)
     {
@@ -159,7 +160,7 @@ internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistr
 
         if (archive.Changes() != (_written?.Changes() ?? 0) || !archive.Pages.IsEmpty)
         {
-            Write(file, archive);
+            Write(file, seal.Seal(archive));
         }
 
         _written = archive;

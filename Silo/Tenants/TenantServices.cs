@@ -4,6 +4,7 @@ using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Tenants;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Orleans.Streams;
 
 namespace Cloud.Silo.Tenants;
@@ -18,6 +19,7 @@ internal static class TenantServices
             all.GetRequiredService<RollupGrains>(),
             isClustered ? () => all.GetRequiredKeyedService<IStreamProvider>(FeedStreams.Provider) : null));
         string file = Path.Combine(folder, RollupBackup.TenantsFile);
+        services.TryAddSingleton(new WebhookSeal(null));
         services.AddDuties(all => ActivatorUtilities.CreateInstance<TenantBackup>(all, file));
     }
 }

@@ -66,7 +66,7 @@ export interface Me {
 
 export interface Rollup {
   name: string;
-  state: 'creating' | 'starting' | 'running' | 'stuck' | 'failed';
+  state: 'creating' | 'starting' | 'running' | 'stuck' | 'stopped' | 'failed';
   rollup: string | null;
   chainId: number | null;
   reason: string | null;

@@ -9,6 +9,7 @@ import { rooted } from '../root.js';
 import { plain, sentenceOf } from '../text.js';
 import { renderKeepingFocus } from '../view/focus.js';
 import { panel, waiting, type View } from '../view/parts.js';
+import { costsPage } from './costs.js';
 import { createPage, ways } from './create.js';
 import { keysPage } from './keys.js';
 import { overviewPage } from './overview.js';
@@ -74,10 +75,14 @@ export class Console {
     if (rollup === null && way !== undefined) {
       return [() => html`<h1>${way.title}</h1>`, createPage(this.#context(api), way)];
     }
+    if (rollup === null && kind === 'costs') {
+      return [() => html`<h1>Usage and costs</h1>`, costsPage(this.#context(api))];
+    }
     if (rollup === null && (kind !== 'rollups' || !/^[a-z][a-z0-9-]*$/.test(named))) {
       const heading = () => html`<div class="title"><h1>Rollups</h1>
         <nav class="actions">${[...ways].map(([path, { title }]) =>
-          html`<a class="button primary" href=${`#/${path}`}>${title}</a>`)}</nav></div>`;
+          html`<a class="button primary" href=${`#/${path}`}>${title}</a>`)}
+          <a class="button" href="#/costs">Usage and costs</a></nav></div>`;
       return [heading, rollupsPage(this.#context(api))];
     }
     const name = rollup ?? named;

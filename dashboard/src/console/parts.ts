@@ -11,7 +11,7 @@ export type Values = (name: string) => string | undefined;
 
 const kinds: [(text: string, what: string) => string, string[]][] = [
   [readDecimal, ['perSecond', 'maxEther', 'budgetEther']],
-  [readWhole, ['perDay', 'perMonth', 'chainId', 'committee', 'threshold', 'secondThreshold']],
+  [readWhole, ['perDay', 'perMonth', 'perAddress', 'chainId', 'committee', 'threshold', 'secondThreshold']],
   [readInstant, ['expiresAt']],
   [readAddress, ['owner', 'guardian', 'council', 'withdrawer', 'feeRecipient']],
 ];
@@ -84,6 +84,18 @@ export function form(
 export function button(context: Context, label: string, change: () => Promise<View>, question?: string): View {
   const onClick = () => context.act(async () => (question === undefined || confirm(question) ? change() : nothing));
   return html`<button type="button" class="button" @click=${onClick}>${label}</button>`;
+}
+
+/** Has the browser save a file, and gives a link that does so again. */
+export function save(content: Blob, name: string): View {
+  const href = URL.createObjectURL(content);
+  Object.assign(document.createElement('a'), { href, download: name }).click();
+  return html`<a href=${href} download=${name}>${name}</a>`;
+}
+
+/** The key that has made something. `known` are the present keys; null where they cannot be read. */
+export function maker(id: string, known: { id: string }[] | null): string {
+  return `${plain(id)}${known?.some((key) => key.id === id) === false ? ' (revoked)' : ''}`;
 }
 
 export function copyable(text: string, label: string): View {

@@ -1,4 +1,4 @@
-import { html } from 'lit-html';
+import { html, nothing } from 'lit-html';
 import { count, dayTime, ether } from '../format.js';
 import { plain } from '../text.js';
 import { bar, panel, type View } from '../view/parts.js';
@@ -18,12 +18,16 @@ interface KeyUsage {
   month: Counts;
   connections: number;
   lastUsedAt: string | null;
+  /** Of requests without a key: units a day for each IP address. */
+  perAddress?: number | null;
 }
 
-interface Month extends Omit<Counts, 'quota'> {
+export interface Month extends Omit<Counts, 'quota'> {
   month: string;
   l1Transactions: number;
   l1CostWei: string;
+  validatorsPaidWei: string;
+  validatorsReturnedWei: string;
 }
 
 const numbers = (...names: string[]) => names.map((name): [string, string] => [name, 'right']);
@@ -36,12 +40,15 @@ const quotaForms = [
 export function usagePage(context: Context): Page {
   const { api } = context;
 
-  // The request replaces both limits, so the form begins with the present ones.
-  const quotaForm = (name: string, { day, month }: KeyUsage) => form(context, [
+  // The request replaces all limits, so the form begins with the present ones.
+  const quotaForm = (name: string, { day, month, perAddress }: KeyUsage) => form(context, [
     field('perDay', 'Units per day', 'Empty for no limit.', false, String(day.quota ?? '')),
     field('perMonth', 'Units per month', 'Empty for no limit.', false, String(month.quota ?? '')),
+    name !== 'keyless' ? nothing : field(
+      'perAddress', 'Daily units of each IP address', 'Optional. Each gets at most a tenth of the quota.', false,
+      String(perAddress ?? '')),
   ], 'Set quota', async (of) => {
-    await api.send('PUT', `operator/v1/quotas/${name}`, pick(of, ['perDay', 'perMonth']));
+    await api.send('PUT', `operator/v1/quotas/${name}`, pick(of, ['perDay', 'perMonth', 'perAddress']));
     return 'The quota is set.';
   });
   return {
@@ -51,7 +58,8 @@ export function usagePage(context: Context): Page {
         api.get<Month[]>('operator/v1/usage/months'),
         api.get<Record<string, KeyUsage>>('operator/v1/quotas'),
       ]);
-      const bounded = Object.values(quotas).filter(({ day, month }) => (day.quota ?? month.quota) !== null);
+      const bounded = Object.values(quotas)
+        .filter(({ day, month, perAddress }) => (day.quota ?? month.quota ?? perAddress ?? null) !== null);
       const byKey = list(
         'Usage by key',
         ['Key', ...numbers('Units today', 'Units this month', 'Requests', 'Rejected', 'Connections'), 'Last used'],
@@ -61,8 +69,9 @@ export function usagePage(context: Context): Page {
         ]),
         'There is no key.',
       );
+      const byMonth = list('Usage by month', monthColumns, months.map(monthCells), 'Nothing is recorded yet.');
       const aside = html`<span class="quiet">Days and months are in UTC</span>`;
-      return html`${panel('By key', byKey, { aside })}${panel('By month', byMonth(months))}
+      return html`${panel('By key', byKey, { aside })}${panel('By month', byMonth)}
         ${quotaForms.filter(({ scope }) => context.may(scope))
           .map(({ name, title }) => panel(title, quotaForm(name, quotas[name]!)))}`;
     },
@@ -76,14 +85,13 @@ function units({ units: used, quota }: Counts): View {
     : html`${bar(used / quota, 'Share of the quota', used >= quota ? 'bad' : 'fill')}${text} of ${count(quota)}`;
 }
 
-function byMonth(months: Month[]): View {
-  return list(
-    'Usage by month',
-    ['Month', ...numbers('Units', 'Requests', 'Rejected', 'L1 transactions', 'L1 cost')],
-    months.map((one) => [
-      one.month, ...[Math.round(one.units), one.requests, one.refused, one.l1Transactions].map(count),
-      ether(one.l1CostWei),
-    ]),
-    'Nothing is recorded yet.',
-  );
+export const monthColumns = [
+  'Month', ...numbers('Units', 'Requests', 'Rejected', 'L1 transactions', 'L1 cost', 'Stakes paid', 'Stakes returned'),
+];
+
+export function monthCells(one: Month): View[] {
+  return [
+    one.month, ...[Math.round(one.units), one.requests, one.refused, one.l1Transactions].map(count),
+    ...[one.l1CostWei, one.validatorsPaidWei, one.validatorsReturnedWei].map(ether),
+  ];
 }

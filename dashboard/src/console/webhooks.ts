@@ -4,7 +4,7 @@ import { plain } from '../text.js';
 import { facts, inOrder, panel, row, type View } from '../view/parts.js';
 import type { Secret } from '../api/operator.js';
 import type { Context, Page } from './page.js';
-import { button, field, form, list, notice, secretOnce, type Values } from './parts.js';
+import { button, field, form, list, maker, notice, secretOnce, type Values } from './parts.js';
 
 interface Webhook {
   id: string;
@@ -40,13 +40,15 @@ export function webhooksPage(context: Context): Page {
   return {
     async load() {
       const hooks = await api.get<Webhook[]>('operator/v1/webhooks');
-      const views = await Promise.all(hooks.map(hookView));
+      const keys =
+        context.may('operator', 'operator-read') ? await api.get<{ id: string }[]>('operator/v1/keys') : null;
+      const views = await Promise.all(hooks.map((hook, index) => hookView(hook, index, keys)));
       return html`${hooks.length === 0 ? html`<p class="empty">There is no webhook.</p>` : inOrder(views)}
         ${mayChange() ? panel('New webhook', form(context, fields, 'Create webhook', create)) : nothing}`;
     },
   };
 
-  async function hookView(hook: Webhook, index: number): Promise<View> {
+  async function hookView(hook: Webhook, index: number, keys: { id: string }[] | null): Promise<View> {
     const path = `operator/v1/webhooks/${encodeURIComponent(hook.id)}`;
     const name = plain(hook.id);
     const deliveries = await api.find<Delivery[]>(`${path}/deliveries`);
@@ -60,6 +62,7 @@ export function webhooksPage(context: Context): Page {
       <p class="copyable"><code>${plain(hook.url, 2048)}</code></p>
       ${facts(
         ['Events', hook.types.join(', ') || 'all but transactions and commits'],
+        ['Made by', hook.owner === null ? 'the configuration' : maker(hook.owner, keys)],
         ['Delivered', count(hook.delivered)],
         ['Failed', count(hook.failed)],
         ['Pending', count(hook.pending)],

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import type { Page, Route } from 'playwright-core';
 import { books } from '../scenario/books.js';
@@ -22,9 +23,16 @@ const validator = {
 const counts = (quota: number | null) => ({ units: 0, requests: 0, refused: 0, quota });
 const usage = (id: string, perMonth: number | null) =>
   ({ id, day: counts(null), month: counts(perMonth), connections: 0, lastUsedAt: null });
-const key = { id: 'acme', scopes: ['validators'], perSecond: null, perDay: null, perMonth: null, expiresAt: null };
+const key = {
+  id: 'acme', scopes: ['validators'], perSecond: null, perDay: null, perMonth: null, expiresAt: null, madeBy: null,
+};
+const bakery = {
+  name: 'bakery', state: 'running', role: 'founder', chainId: 7, progress: null, reason: null, warnings: [],
+  validators: [],
+};
 const recorded: Record<string, unknown> = {
   'rollups': [],
+  'removed': [],
   'payer': { address, balanceWei: '0' },
   'me': { canRegister: true, key: { scopes: ['operator', 'host'] } },
   'webhooks': [],
@@ -75,9 +83,10 @@ function answer(route: Route, known: Set<string>): Promise<void> {
   const headers: Record<string, string> = known.has(once) ? { 'idempotent-replayed': 'true' } : {};
   if (!known.has(once)) {
     known.add(once);
-    seen.changes.push({ path, body: request.postDataJSON() });
+    seen.changes.push({ path: path + new URL(request.url()).search, body: request.postDataJSON() });
   }
-  return seen.losesAnswers ? route.abort() : route.fulfill({ json: validator, headers });
+  const json = { ...validator, made: documents[`${path}/made`] };
+  return seen.losesAnswers ? route.abort() : route.fulfill({ json, headers });
 }
 
 const press = (name: string) => page.getByRole('button', { name, exact: true }).first().click();
@@ -164,6 +173,80 @@ test('a daily quota leaves the monthly one', async () => {
   await checkLayout(desk, page, 'console-usage');
   await attempt(() => press('Set quota'));
   assert.deepEqual(seen.changes, [{ path: 'quotas/keyless', body: { perDay: '7000', perMonth: '90000' } }]);
+});
+
+test('a new total for requests without a key leaves the limit of each address', async () => {
+  documents!['quotas'] = { keyless: { ...usage('(keyless)', null), perAddress: 500 }, rollup: usage('(rollup)', null) };
+  await openConsole('rollups/bakery/usage');
+  await page.getByLabel('Units per day').first().fill('7000');
+  await attempt(() => press('Set quota'));
+  assert.deepEqual(seen.changes, [{ path: 'quotas/keyless', body: { perDay: '7000', perAddress: '500' } }]);
+});
+
+test('the backup of a removed rollup can be had although the answer is lost', async () => {
+  documents!['rollups'] = [bakery];
+  await page.route('**/removed/bakery-1', (route) => route.fulfill({ contentType: 'application/gzip', body: 'keys' }));
+  await openConsole('');
+  seen.losesAnswers = true;
+  await attempt(() => press('Remove'));
+  Object.assign(documents!, { rollups: [], removed: [{ id: 'bakery-1', name: 'bakery', at: '2027-01-08T12:00:00Z' }] });
+  await page.getByText(/No answer; it may have been done.*under Removed/).waitFor();
+  const [download] = await Promise.all([page.waitForEvent('download'), press('Download backup')]);
+  assert.equal(await readFile(await download.path(), 'utf8'), 'keys');
+  assert.match(seen.questions[0]!, /^Take bakery off this host/);
+  await checkLayout(desk, page, 'console-removed');
+});
+
+test('Stop says what it means and asks, and Start resumes the rollup', async () => {
+  const effects = ['Its users cannot send transactions.', 'After 30 days anyone can end the chain.'];
+  Object.assign(documents!, { 'rollups': [bakery], 'rollups/bakery/stop': { effects } });
+  await openConsole('');
+  await attempt(() => press('Stop'));
+  await page.getByText('bakery is stopped.').waitFor();
+  assert.deepEqual(seen.questions, [['Stop bakery?', ...effects].join('\n\n')]);
+  documents!['rollups'] = [{ ...bakery, state: 'stopped', warnings: effects }];
+  await attempt(() => press('Start'));
+  await page.getByText('bakery is starting.').waitFor();
+  assert.deepEqual(seen.changes.map(({ path }) => path), ['rollups/bakery/stop?force=false', 'rollups/bakery/start']);
+  await checkLayout(desk, page, 'console-stopped');
+});
+
+test('revoking a key ends what it has made, and each key and webhook names its maker', async () => {
+  const made = { keys: ['shop'], webhooks: ['ledger'] };
+  documents!['keys'] = [
+    { ...key, id: 'admin', scopes: ['operator'], maxEther: 0, madeBy: null },
+    { ...key, id: 'shop', maxEther: 0, madeBy: 'admin' },
+    { ...key, id: 'till', maxEther: 0, madeBy: 'former' },
+  ];
+  const hook = { id: 'ledger', url: 'https://example.org', types: [], disabled: null, lastFailure: null };
+  documents!['webhooks'] = [{ ...hook, owner: 'former', delivered: 0, failed: 0, pending: 0 }];
+  Object.assign(documents!, { 'webhooks/ledger/deliveries': [], 'keys/admin/made': made });
+  await openConsole('rollups/bakery/keys');
+  await page.getByRole('cell', { name: 'former (revoked)' }).waitFor();
+  await checkLayout(desk, page, 'console-makers');
+  for (const action of ['Revoke', 'Revoke alone']) {
+    await Promise.all([page.waitForResponse((one) => one.request().method() === 'DELETE'), press(action)]);
+    await page.getByText(action === 'Revoke' ? 'is revoked, with' : 'These go on').waitFor();
+  }
+  assert.deepEqual(seen.changes.map(({ path }) => path), ['keys/admin?cascade=true', 'keys/admin?cascade=false']);
+  seen.questions.forEach((question) => assert.match(question, /the key shop.*the webhook ledger/));
+  await page.getByRole('link', { name: 'Webhooks' }).click();
+  await page.getByText('former (revoked)').waitFor();
+  await checkLayout(desk, page, 'console-webhook-maker');
+});
+
+test("the host's costs have a joined rollup's stake and a removed rollup's month", async () => {
+  const month = {
+    month: '2027-01', units: 5, requests: 5, refused: 0, l1Transactions: 0, l1CostWei: '0', validatorsPaidWei: '0',
+    validatorsReturnedWei: '0',
+  };
+  documents!['usage'] =
+    [{ ...month, rollup: 'guest', validatorsPaidWei: validator.stakeWei }, { ...month, rollup: 'gone', units: 77 }];
+  await openConsole('');
+  await page.getByRole('link', { name: 'Usage and costs' }).click();
+  await page.getByRole('row', { name: /guest.*1\sETH/ }).waitFor();
+  await page.getByRole('row', { name: /gone.*77/ }).waitFor();
+  await checkLayout(desk, page, 'console-costs');
 });
 
 test('an empty maxEther is 0 for a new key and for a changed one', async () => {
@@ -255,16 +338,17 @@ test('a key that only reads is offered no change', async () => {
 
 test('a long wait says how long it is, and the focus does not pass to the button of another row', async () => {
   const keys = ['first', 'second'].map((id) => ({ ...key, id, maxEther: 0 }));
-  documents!['keys'] = keys;
+  const made = { keys: [], webhooks: [] };
+  Object.assign(documents!, { keys, 'keys/first/made': made });
   await page.clock.install();
   await openConsole('rollups/bakery/keys');
-  const asked = new Promise<Route>((resolve) => void page.route('**/keys/first', resolve));
+  const asked = new Promise<Route>((resolve) => void page.route('**/keys/first?cascade=true', resolve));
   await page.getByRole('row', { name: 'first' }).getByRole('button', { name: 'Revoke' }).press('Enter');
   const route = await asked;
   await page.clock.fastForward(20_000);
   const waited = await page.getByRole('status').innerText();
   documents!['keys'] = keys.slice(1);
-  await route.fulfill({ json: {} });
+  await route.fulfill({ json: { made } });
   await page.getByRole('row', { name: 'first' }).waitFor({ state: 'detached' });
   assert.equal(await page.locator('main :focus:not(button)').count(), 1);
   assert.match(waited, /\d\ss so far/);

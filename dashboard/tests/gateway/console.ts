@@ -118,16 +118,38 @@ async function followAndMove(): Promise<void> {
   await submit('Follow', { name: 'mirror', peers: `${url}dairy` });
   await sees('mirror runs');
   await follow('Preconf Cloud console');
-  await page.locator('[name=backup]').setInputFiles(await remove('mirror'));
+  await stopAndStart('mirror');
+  await page.locator('[name=backup]').setInputFiles(await removeWithoutAnswer('mirror'));
   await submit('Add', { name: 'moved' });
   await page.getByRole('row', { name: /moved running follower/i }).waitFor();
   await picture('moved');
   await remove('moved');
 }
 
+const hosted = (name: string | RegExp) => page.getByRole('region', { name: 'Hosted here' }).getByRole('row', { name });
+
+async function stopAndStart(name: string): Promise<void> {
+  await hosted(name).getByRole('button', { name: 'Stop' }).click();
+  await hosted(new RegExp(`${name} stopped`, 'i')).getByText('It was stopped on').waitFor();
+  await picture('stopped');
+  await press('Start');
+  await hosted(new RegExp(`${name} running`, 'i')).waitFor();
+}
+
+/** The host gets each request, and the page no answer. */
+async function removeWithoutAnswer(name: string): Promise<string> {
+  const removals = `**/rollups/${name}?force=*`;
+  await page.route(removals, (route) => route.fetch({ timeout: 150_000 }).then(() => route.abort()));
+  await hosted(name).getByRole('button', { name: 'Remove' }).click();
+  await sees('No answer; it may have been done.');
+  await page.unroute(removals);
+  const [download] = await Promise.all([page.waitForEvent('download'), press('Download backup')]);
+  return download.path();
+}
+
 async function remove(name: string, action = 'Remove'): Promise<string> {
   const download = page.waitForEvent('download');
-  await page.getByRole('row', { name }).getByRole('button', { name: action, exact: true }).click();
+  await hosted(name).getByRole('button', { name: action, exact: true }).click();
   await sees(`${name} is removed.`);
   return (await download).path();
 }
@@ -202,14 +224,18 @@ async function leave(key: string): Promise<void> {
   await sees('Only the withdrawer can start the exit.');
   await sees('active, must sign');
   assert.equal(await page.getByRole('button', { name: /Exit|Withdraw|Register/ }).count(), 0);
+  await page.getByRole('row', { name: /configured-operator 1(\.\d+)?\sETH/ }).waitFor();
   await picture('joined-validator');
   await signInAgain({ key: hostKey! });
   await follow('Preconf Cloud console');
-  await page.getByRole('row', { name: 'guest' }).getByRole('button', { name: 'Remove' }).click();
+  await hosted('guest').getByRole('button', { name: 'Remove' }).click();
   await sees('must still sign');
   await page.getByRole('button', { name: 'Remove anyway' }).waitFor();
   await picture('remove-anyway');
   await remove('guest', 'Remove anyway');
+  await follow('Usage and costs');
+  await page.getByRole('row', { name: /^guest .* 1(\.\d+)?\sETH/ }).waitFor();
+  await picture('costs');
 }
 
 async function manageAsCustomer(key: string): Promise<string> {
@@ -285,7 +311,11 @@ try {
   await page.goto(`http://dairy.localhost:${new URL(url).port}/console.html`);
   await submit('Sign in', { key: admin });
   await follow('API keys');
-  await page.getByRole('row', { name: 'admin' }).first().waitFor();
+  await submit('Create key', { id: 'till' });
+  const till = await secret();
+  await page.getByRole('row', { name: /^till admin/ }).waitFor();
+  await page.getByRole('row', { name: /^admin/ }).getByRole('button', { name: 'Revoke', exact: true }).click();
+  await callUntil(401, till);
   assert.deepEqual(complaints, []);
 } catch (error) {
   // The screenshot can fail for the same cause, and must not hide it.

@@ -120,13 +120,71 @@ public sealed class TenantTests
         Assert.Equal(HttpStatusCode.Unauthorized, await CallAsync(chain, null));
 
         // One address leaves the rest to the others.
-        await ExpectAsync(chain, 200, "PUT quotas/keyless", Host, """{"perDay":100}""");
+        await ExpectAsync(chain, 200, "PUT quotas/keyless", Host, """{"perDay":100,"perAddress":1000}""");
         RateGate gate = chain.Services.GetRequiredService<RateGate>();
         foreach (string address in (string[])["192.0.2.1", "192.0.2.2"])
         {
             ClientId client = ClientId.Of(IPAddress.Parse(address));
             Assert.Equal(10, Enumerable.Range(0, 100).Count(_ => gate.TryTakeCall(client, 1) is null));
         }
+    }
+
+    [Fact]
+    public async Task With_a_limit_for_each_address_no_number_of_strangers_shuts_out_the_next_caller()
+    {
+        await using StatusChain chain = await StartAsync();
+        await ExpectAsync(chain, 400, "PUT quotas/rollup", Host, """{"perAddress":3}""");
+        await ExpectAsync(chain, 400, "PUT quotas/keyless", Host, """{"perAddress":0}""");
+        JsonElement quotas = await ExpectAsync(chain, 200, "PUT quotas/keyless", Host, """{"perAddress":3}""");
+        Assert.Equal(3, quotas.GetProperty("keyless").GetProperty("perAddress").GetInt32());
+
+        RateGate gate = chain.Services.GetRequiredService<RateGate>();
+        Assert.All(
+            Enumerable.Range(1, 200).Select(static host => ClientId.Of(IPAddress.Parse($"192.0.2.{host}"))),
+            client => Assert.Equal(3, Enumerable.Range(0, 5).Count(_ => gate.TryTakeCall(client, 1) is null)));
+    }
+
+    [Theory]
+    [InlineData("true", "configured-operator other", 0)]
+    [InlineData("false", "configured-operator deputy other till", 1)]
+    public async Task A_revocation_names_what_the_key_has_made_and_can_end_it(string cascade, string left, int hooks)
+    {
+        await using StatusChain chain = await StartAsync();
+        string admin = await MakeAsync(chain, """{"id":"admin","role":"admin"}""");
+        await MakeAsync(chain, """{"id":"other","role":"admin"}""");
+        string deputy = (await ExpectAsync(chain, 200, "POST keys", admin, """{"id":"deputy","role":"admin"}"""))
+            .GetProperty("secret").GetString()!;
+        await ExpectAsync(chain, 200, "POST keys", deputy, """{"id":"till","role":"application"}""");
+        await ExpectAsync(chain, 200, "POST webhooks", deputy, """{"id":"ledger","url":"https://hooks.invalid/"}""");
+        Assert.Equal(["configured-operator", "", "admin", "configured-operator", "deputy"], await ListAsync("madeBy"));
+
+        const string Made = """{"keys":["deputy","till"],"webhooks":["ledger"]}""";
+        Assert.Equal(Made, $"{await ExpectAsync(chain, 200, "GET keys/admin/made", Host)}");
+        await ExpectAsync(chain, 400, "DELETE keys/admin?cascade=yes", Host);
+        JsonElement removed = await ExpectAsync(chain, 200, $"DELETE keys/admin?cascade={cascade}", Host);
+
+        Assert.Equal(Made, $"{removed.GetProperty("made")}");
+        Assert.Equal(left.Split(' '), await ListAsync("id"));
+        Assert.Equal(hooks, (await ExpectAsync(chain, 200, "GET webhooks", Host)).GetArrayLength());
+
+        async Task<IEnumerable<string>> ListAsync(string field) =>
+            (await ExpectAsync(chain, 200, "GET keys", Host)).EnumerateArray()
+                .Select(key => $"{key.GetProperty(field)}");
+    }
+
+    [Fact]
+    public async Task A_customer_who_takes_the_name_of_a_deleted_key_cannot_revoke_the_hosts_keys_with_it()
+    {
+        await using StatusChain chain = await StartAsync();
+        string staff = await MakeAsync(chain, """{"id":"staff","role":"host"}""");
+        await ExpectAsync(chain, 200, "POST keys", staff, """{"id":"deploys","role":"host"}""");
+        await ExpectAsync(chain, 200, "DELETE keys/staff", Host);
+        string admin = await MakeAsync(chain, """{"id":"admin","role":"admin"}""");
+
+        await ExpectAsync(chain, 200, "POST keys", admin, """{"id":"staff","role":"admin"}""");
+        await ExpectAsync(chain, 200, "DELETE keys/staff?cascade=true", admin);
+
+        await ExpectAsync(chain, 200, "GET keys/deploys/made", Host);
     }
 
     [Fact]
@@ -214,8 +272,8 @@ public sealed class TenantTests
 
         string month = MonthUsage.NameOf(chain.Time.GetUtcNow());
         Assert.Equal(
-            "rollup,month,units,requests,refused,l1Transactions,l1CostWei\r\n"
-            + $"\"'=1+1,\"\"x\",\"{month}\",1,1,0,1,\"12345678901234567891\"\r\n",
+            "rollup,month,units,requests,refused,l1Transactions,l1CostWei,validatorsPaidWei,validatorsReturnedWei\r\n"
+            + $"\"'=1+1,\"\"x\",\"{month}\",1,1,0,1,\"12345678901234567891\",\"0\",\"0\"\r\n",
             (await SendAsync(chain, $"GET /operator/v1/usage/months?format=csv&month={month}")).Body);
         Assert.Equal("[]", (await SendAsync(chain, "GET /operator/v1/usage/months?month=1999-01")).Body);
     }

@@ -93,6 +93,16 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
         Assert.Equal(702UL, await ChainIdAsync(fleet, "brewery/rpc"));
         Assert.Equal(HttpStatusCode.Created, (await AskAsync(fleet, HttpMethod.Put, "bakery", await removed.Content.ReadAsByteArrayAsync(_token))).StatusCode);
         await UntilAsync(async () => await ChainIdAsync(fleet, "bakery/rpc") == 701);
+
+        // A rollup that was drained for its stop can be started, or removed as it is.
+        Assert.IsType<FleetChange.Done>(await fleet.StopAsync("brewery", isForced: false, _token));
+        Assert.Null(await ChainIdAsync(fleet, "brewery/rpc"));
+        Assert.IsType<FleetChange.Done>(await fleet.ResumeAsync("brewery", _token));
+        await UntilAsync(async () => await ChainIdAsync(fleet, "brewery/rpc") == 702);
+        Assert.IsType<FleetChange.Done>(await fleet.StopAsync("brewery", isForced: false, _token));
+        string[] effects = [.. StopRecord.Load(fleet.Find("brewery")!.Folder)!.Effects];
+        Assert.Matches(@"end the chain for good \d+ \w+ after", effects[^1]);
+        Assert.IsType<FleetChange.Removed>(await fleet.RemoveAsync("brewery", _token));
     }
 
     [Fact]

@@ -77,6 +77,12 @@ public sealed class HostedMemberTests : IAsyncLifetime
         Assert.Equal(
             [Address.Parse(validator)], fleet.Find("acme")!.Options.HostValidators!(Address.Parse(Rollup)));
 
+        JsonElement costs =
+            Assert.Single((await api.GetAsync("acme/operator/v1/validators/payments")).EnumerateArray());
+        UInt256 paid = UInt256.Parse(Text(costs, "paidWei"));
+        Assert.True(paid > Ether && paid < Ether * 11UL / 10UL, $"{costs}");
+        await RefusedAsync(409, "must still sign", api.SendAsync(HttpMethod.Post, $"{Acme}/stop"));
+
         object admin = new { id = "customer", role = "admin" };
         string secret = Text((await api.SendAsync(HttpMethod.Post, "acme/operator/v1/keys", admin)).Body, "secret");
         string path = $"acme/operator/v1/validators/{validator}";
@@ -124,6 +130,9 @@ public sealed class HostedMemberTests : IAsyncLifetime
         Assert.IsType<FleetChange.Removed>(await fleet.RemoveAsync("acme", _token));
         Assert.Equal(HttpStatusCode.Created, (await api.SendAsync(HttpMethod.Put, Acme, backup)).Status);
         await RunsAsync(api, "follower");
+        Assert.Single(
+            (await api.GetAsync("operator/v1/usage")).EnumerateArray(),
+            month => UInt256.Parse(Text(month, "validatorsPaidWei")) >= paid);
         Assert.Equal(nonce + 5, await NonceAsync(LocalL1.Rich.Address));
     }
 

@@ -38,7 +38,11 @@ internal sealed class KilledHost : IAsyncDisposable
         _process = new HostProcess(
             Folder,
             _port,
-            new Dictionary<string, string> { ["Gateway__Keys__OperatorKey"] = HostApi.Key },
+            new Dictionary<string, string>
+            {
+                ["Gateway__Keys__OperatorKey"] = HostApi.Key,
+                ["Silo__Peers__AllowPrivateAddresses"] = "true",
+            },
             "--rollups", Path.Combine(Folder, "rollups"), "--l1", L1.Address.ToString(), "--l1-block", "1s",
             "--slot", "4s", "--chunk", "1s");
         await _process.SaidAsync("Create one");

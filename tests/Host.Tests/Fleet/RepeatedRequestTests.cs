@@ -20,7 +20,7 @@ public sealed class RepeatedRequestTests
         await host.RestartAsync();
         using HostApi api = new(host.Address);
         object bakery = new { name = "bakery", committee = 1, predeploys = false };
-        (HttpStatusCode status, JsonElement created) = await RepeatAsync(HostApi.Rollups, bakery, "creation");
+        (HttpStatusCode status, JsonElement created) = await RepeatAsync(api, HostApi.Rollups, bakery, "creation");
         Assert.True(status == HttpStatusCode.Created, $"{created}");
         UInt256 stake = UInt256.Parse((await api.GetAsync($"{Validators}/price")).GetProperty("stakeWei").GetString()!);
         (UInt256 before, ulong nonce) = (await host.BalanceAsync(), await host.NonceAsync());
@@ -34,7 +34,7 @@ public sealed class RepeatedRequestTests
         await host.L1.RunAsync(TimeSpan.FromSeconds(1), _token);
         await host.RestartAsync();
 
-        (status, JsonElement registered) = await RepeatAsync(Validators, "{}", "stake");
+        (status, JsonElement registered) = await RepeatAsync(api, Validators, "{}", "stake");
         Assert.True(status == HttpStatusCode.OK, $"{registered}");
         UInt256 spent = before - await host.BalanceAsync();
         Assert.True(spent > stake && spent < stake * 2UL, $"{spent} wei");
@@ -44,7 +44,7 @@ public sealed class RepeatedRequestTests
         Assert.Contains(registered.GetProperty("validator").GetString(), hosted);
 
         // The host's own answer has survived too, with a secret that its file does not show.
-        Assert.Equal($"{created}", $"{(await RepeatAsync(HostApi.Rollups, bakery, "creation")).Body}");
+        Assert.Equal($"{created}", $"{(await RepeatAsync(api, HostApi.Rollups, bakery, "creation")).Body}");
         JsonElement outcome = await api.GetAsync("operator/v1/requests/creation");
         Assert.Equal($"{created.GetProperty("key")}", $"{outcome.GetProperty("answer").GetProperty("key")}");
         Assert.DoesNotContain(
@@ -52,15 +52,86 @@ public sealed class RepeatedRequestTests
             await File.ReadAllTextAsync(Path.Combine(host.Folder, "rollups", ".requests.json"), _token),
             StringComparison.Ordinal);
         host.KillNow();
+    }
 
-        async Task<(HttpStatusCode Status, JsonElement Body)> RepeatAsync(string path, object body, string once)
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task Each_route_that_pays_or_removes_has_one_effect_although_the_host_is_killed_after_each_payment()
+    {
+        await using KilledHost host = await KilledHost.CreateAsync(TimeSpan.FromSeconds(1));
+        await host.RestartAsync();
+        using HostApi api = new(host.Address);
+
+        // InterruptedCreationTests kills it after each of the other steps of a creation.
+        object bakery = new { name = "bakery", committee = 2, predeploys = false, epochSlots = 2, proofWindow = 8 };
+        JsonElement created = await PayAsync(HostApi.Rollups, bakery, kills: 1);
+        Assert.Equal("admin", $"{created.GetProperty("key").GetProperty("id")}");
+        string leaving = $"{Validators}/{(await api.GetAsync(Validators))[0]}";
+        ulong nonce = await host.NonceAsync();
+
+        Assert.Equal("exiting", $"{(await PayAsync($"{leaving}/exit", null, kills: 1)).GetProperty("status")}");
+        Assert.Equal(nonce + 1, await host.NonceAsync());
+
+        // Three keys and the stake.
+        string[] peers = [$"{host.Address}bakery"];
+        object guest = new { peers, rollup = created.GetProperty("rollup"), withdrawer = $"0x{new string('2', 40)}" };
+        await PayAsync($"{HostApi.Rollups}/guest/join?wait=false", guest, kills: 4);
+        await HostApi.UntilAsync(async () =>
+            (await api.SendAsync(HttpMethod.Get, "guest/operator/v1/validators/payments")).Body
+                is { ValueKind: JsonValueKind.Array } owners && owners.GetArrayLength() == 1);
+        Assert.Equal(nonce + 5, await host.NonceAsync());
+
+        await HostApi.UntilAsync(async () =>
+            (await api.SendAsync(HttpMethod.Get, leaving)).Body.TryGetProperty("withdrawableAt", out JsonElement at)
+            && at.ValueKind == JsonValueKind.String && at.GetDateTimeOffset() < await host.L1.HeadTimeAsync(_token));
+        Assert.Equal("none", $"{(await PayAsync($"{leaving}/withdraw", null, kills: 1)).GetProperty("status")}");
+        Assert.Equal(nonce + 6, await host.NonceAsync());
+
+        // The host dies while it drains. StopAndRemovalTests has the files of a death at each later step.
+        string requests = Path.Combine(host.Folder, "rollups", ".requests.json");
+        long length = new FileInfo(requests).Length;
+        Task lost = RepeatAsync(api, $"{HostApi.Rollups}/bakery/stop", null, "stop");
+        await HostApi.UntilAsync(() => Task.FromResult(new FileInfo(requests).Length > length));
+        await KillAsync(lost);
+        JsonElement stopped = (await RepeatAsync(api, $"{HostApi.Rollups}/bakery/stop", null, "stop")).Body;
+        Assert.True(stopped.TryGetProperty("state", out JsonElement state) && $"{state}" == "stopped", $"{stopped}");
+        await KillAsync(Task.CompletedTask);
+        await HostApi.CloudAsync(["rollup", "remove", "bakery", "--url", $"{host.Address}"]);
+        Assert.Equal(1, (await api.GetAsync("operator/v1/removed")).GetArrayLength());
+        host.KillNow();
+
+        async Task<JsonElement> PayAsync(string path, object? body, int kills)
         {
-            (HttpStatusCode Status, JsonElement Body) reply = default;
-            await HostApi.UntilAsync(
-                async () => (reply = await api.SendAsync(HttpMethod.Post, path, body, once: once)).Status
-                    is not (HttpStatusCode.Conflict or HttpStatusCode.ServiceUnavailable),
-                TimeSpan.FromMilliseconds(500));
-            return reply;
+            string once = $"{Guid.NewGuid()}";
+            for (ulong sent = await host.NonceAsync(), last = sent + (ulong)kills; sent < last; sent++)
+            {
+                Task attempt = RepeatAsync(api, path, body, once);
+                await HostApi.UntilAsync(async () => await host.NonceAsync() > sent);
+                await KillAsync(attempt);
+            }
+
+            (HttpStatusCode status, JsonElement answer) = await RepeatAsync(api, path, body, once);
+            Assert.True(status < HttpStatusCode.Ambiguous, $"{path}: {answer}");
+            return answer;
         }
+
+        async Task KillAsync(Task attempt)
+        {
+            host.KillNow();
+            await attempt.ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await host.RestartAsync();
+        }
+    }
+
+    private static async Task<(HttpStatusCode Status, JsonElement Body)> RepeatAsync(
+        HostApi api, string path, object? body, string once)
+    {
+        (HttpStatusCode Status, JsonElement Body) reply = default;
+        await HostApi.UntilAsync(
+            async () => (reply = await api.SendAsync(HttpMethod.Post, path, body, once: once)).Status
+                is not HttpStatusCode.ServiceUnavailable && !$"{reply.Body}".Contains("/problems/in-progress"),
+            TimeSpan.FromMilliseconds(500));
+        return reply;
     }
 }

@@ -5,6 +5,7 @@ using Cloud.Grains.Interfaces.Feed;
 using Cloud.Silo;
 using Cloud.Silo.Providers;
 using Cloud.Silo.Tenants;
+using Cloud.Storage;
 using Cloud.Tenants;
 using Cloud.Testing;
 using Cloud.Tests;
@@ -79,7 +80,7 @@ public sealed class TenantGrainTests : IDisposable
         MemoryTenantStore store = new(TimeProvider.System);
         TenantRecord older = (await store.ExecuteAsync(new ImportConfig([key], []), Token)).Record;
         await store.ExecuteAsync(new RemoveKey(key.Hash), Token);
-        TenantBackup backup = new(store, file, new AlarmRegistry(TimeProvider.System));
+        TenantBackup backup = new(store, file, new AlarmRegistry(TimeProvider.System), new WebhookSeal(null));
         TestDuties running = await TestDuties.StartAsync(backup);
         await Fleet.HostApi.UntilAsync(() => Task.FromResult(File.Exists(file)));
         await store.ExecuteAsync(new RollBack(older), Token);
@@ -88,6 +89,28 @@ public sealed class TenantGrainTests : IDisposable
         Assert.True(backup.IsFinal);
         Assert.Empty(TenantBackup.Load(file)!.Config.State.Keys);
         Assert.Empty((await TenantArchive.ReadAsync(store, false, Token)).Config.State.Keys);
+    }
+
+    [Fact]
+    public async Task With_a_password_the_file_has_neither_secret_nor_url_of_a_webhook_and_both_come_back()
+    {
+        StoredWebhook hook = new("ledger", "https://hooks.invalid/token", "whsec_secret", [], "app", default);
+        string file = Path.Combine(_folder, "tenants.json");
+        MemoryTenantStore store = new(TimeProvider.System);
+        await store.ExecuteAsync(new ImportConfig([], [hook]), Token);
+        await (await TestDuties.StartAsync(Open(store, "password"))).DisposeAsync();
+        Assert.DoesNotMatch("whsec_|token", await File.ReadAllTextAsync(file, Token));
+
+        // A restore changes the file without the password.
+        _ = TenantBackup.ForgetSecrets(file);
+        MemoryTenantStore restored = new(TimeProvider.System);
+        Assert.Contains("PRECONF_KEY_PASSWORD", Assert.Throws<StorageException>(() => Open(restored, null)).Remedy);
+        await Open(restored, "password").StartAsync(Token);
+        StoredWebhook back = Assert.Single((await TenantArchive.ReadAsync(restored, false, Token)).Config.State.Hooks);
+        Assert.Equal((hook.Url, hook.Secret), (back.Url, back.Secret));
+
+        TenantBackup Open(ITenantStore tenants, string? password) =>
+            new(tenants, file, new AlarmRegistry(TimeProvider.System), new WebhookSeal(password));
     }
 
     private static async Task<string> DescribeAsync(ITenantStore store) =>
