@@ -65,7 +65,7 @@ internal sealed class RunCommand : RootCommand
             + "Amsterdam's headers from block 128, and history that expires after 8,192 blocks",
     };
 
-    private readonly Option<IReadOnlyList<Uri>?> _l1Beacon = new("--l1-beacon")
+    private readonly Option<IReadOnlyList<Uri>?> _l1Beacon = new("--l1-beacon", "--beacon")
     {
         Description = "Beacon node of the L1, for blobs; a comma-separated list is tried in order (default: as --l1)",
         Arity = ArgumentArity.ExactlyOne,

@@ -58,7 +58,7 @@ internal sealed class BuilderCommand(Terminal terminal)
         DefaultValueFactory = _ => new DirectoryInfo("builder-data"),
     };
 
-    private readonly Option<Uri?> _beacon = new("--l1-beacon")
+    private readonly Option<Uri?> _beacon = new("--beacon", "--l1-beacon")
     {
         Description = "Beacon node of the L1, for blobs (default: PRECONF_L1_BEACON, or the L1's address)",
         CustomParser = OptionValues.Server,

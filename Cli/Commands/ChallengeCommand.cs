@@ -28,7 +28,7 @@ internal sealed class ChallengeCommand(Terminal terminal)
         Description = "Send nothing, and say what it would yield. It needs no key",
     };
 
-    private readonly Option<Uri?> _beacon = new("--beacon")
+    private readonly Option<Uri?> _beacon = new("--beacon", "--l1-beacon")
     {
         Description = "L1's beacon node, for blobs (default: PRECONF_L1_BEACON, or the first address of --l1)",
         CustomParser = OptionValues.Server,

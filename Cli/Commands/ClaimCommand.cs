@@ -20,7 +20,7 @@ internal static class ClaimCommand
     public static Command Create(Terminal terminal)
     {
         PayerOptions payer = new();
-        Option<Uri?> beacon = new("--beacon") { Description = "L1's beacon node, for blobs that the data folder does not have (default: PRECONF_L1_BEACON)", CustomParser = OptionValues.Server };
+        Option<Uri?> beacon = new("--beacon", "--l1-beacon") { Description = "L1's beacon node, for blobs that the data folder does not have (default: PRECONF_L1_BEACON)", CustomParser = OptionValues.Server };
         ArchiveOption archive = new("The rollup's archive, for the blobs that the data folder does not have");
         Option<DirectoryInfo> data = RollupOptions.Data();
         Option<Address?> to = new("--to") { Description = "Recipient of the funds on L1 (default: the account)", CustomParser = OptionValues.Receiver };

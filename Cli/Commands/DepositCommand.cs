@@ -18,11 +18,9 @@ internal static class DepositCommand
                 + "The first deposit of any token deploys the bridge, which opens after a withdrawal's delay",
             CustomParser = OptionValues.Account,
         };
-        Argument<string?> amount = new("amount")
-        {
-            Description = "Amount of ETH or tokens to deposit, such as 0.5; 0 for a call without funds",
-            CustomParser = result => Ether.ReadOrTokens(result, token),
-        };
+        AmountInput<string> amount = new(
+            "Amount of ETH or tokens to deposit, such as 0.5; 0 for a call without funds",
+            result => Ether.ReadOrTokens(result, token));
         Option<Address?> to = new("--to")
         {
             Description = "Recipient on the L2 (default: the paying account)",
@@ -38,8 +36,9 @@ internal static class DepositCommand
                 + $"The key comes from --keystore or {L1Options.PayerVariable}. Exit code 1: it failed on L1 or "
                 + "the L2, or the bridge for tokens is not open yet; 2: the deposit was not sent.")
         {
-            amount, to, token, call, gas,
+            to, token, call, gas,
         };
+        amount.AddTo(command);
         options.AddTo(command);
         command.Validators.Add(result =>
         {
@@ -60,7 +59,7 @@ internal static class DepositCommand
 
             async Task<int> RunAsync(BridgeSession session)
             {
-                string number = arguments.GetValue(amount)!;
+                string number = amount.Of(arguments)!;
                 Address receiver = arguments.GetValue(to) ?? session.Account;
                 TimeSpan followFor = options.FollowFor(arguments);
                 if (arguments.GetValue(token) is not { } erc20)

@@ -17,7 +17,7 @@ internal static class ForceCommand
             Description = "Target address on the L2",
             CustomParser = OptionValues.Receiver,
         };
-        Option<UInt256?> value = new("--value")
+        Option<UInt256?> value = new("--amount", "--value")
         {
             Description = "ETH to send from the account's L2 balance (default: 0)",
             CustomParser = Ether.Read,

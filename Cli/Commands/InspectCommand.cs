@@ -150,8 +150,12 @@ internal static class InspectCommand
             $"rollup {rollup} at L1 block {found.Block}: {(found.CurrentSlot is { } slot ? $"slot {slot}, epoch {found.CurrentEpoch}" : "before slot 0")}");
         console.MarkupLineInterpolated(
             $"checkpoints: {found.Tips.PendingNumber} posted (slot {found.Tips.PendingSlot}), {found.Tips.ProvenNumber} proven{(found.Tips.PruneDue ? ", the unproven ones are due to be pruned" : "")}");
-        console.MarkupLineInterpolated($"inbox: {found.Deposits} messages, {found.Tips.PendingDeposits} consumed");
-        console.MarkupLineInterpolated($"verifier {found.Deployed.Verifier}: {found.Deployed.Threshold} of {found.Deployed.Provers.Length} provers: {string.Join(' ', found.Deployed.Provers)}");
+        console.MarkupLineInterpolated(
+            $"deposits and forced transactions: {found.Deposits} sent, {found.Tips.PendingDeposits} in posted blocks");
+        console.WriteLine(
+            $"verifier {found.Deployed.Verifier}, with the provers {string.Join(' ', found.Deployed.Provers)}");
+        console.WriteLine(
+            $"a proof needs the signatures of {found.Deployed.Threshold} of them; cloud govern show has their groups");
         Table parameters = new Table().Border(TableBorder.Simple).AddColumns("parameter", "value");
         foreach ((string name, string value) in ParametersOf(found))
         {
@@ -159,11 +163,11 @@ internal static class InspectCommand
         }
 
         console.Write(parameters);
-        Table validators = new Table().Border(TableBorder.Simple).AddColumns("validator", "stake in wei", "in the committee");
+        Table validators = new Table().Border(TableBorder.Simple).AddColumns("validator", "stake", "in the committee");
         foreach (RollupInspection.Validator validator in found.Validators)
         {
             int place = found.Committee.IndexOf(validator.Address);
-            validators.AddRow(validator.Address.ToString(), validator.Stake.ToString(), place < 0 ? "" : string.Create(CultureInfo.InvariantCulture, $"{place}"));
+            validators.AddRow(validator.Address.ToString(), EtherAmount.Text(validator.Stake), place < 0 ? "" : string.Create(CultureInfo.InvariantCulture, $"{place}"));
         }
 
         console.Write(validators);

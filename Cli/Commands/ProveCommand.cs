@@ -12,9 +12,12 @@ internal static class ProveCommand
     {
         Option<string[]> l1 = new("--l1")
         {
-            Description = "JSON-RPC of an L1 execution node, best first; can be repeated (default: PRECONF_L1)",
+            Description = "L1's JSON-RPC URL; a comma-separated list is tried in order (default: PRECONF_L1)",
         };
-        Option<string> beacon = new("--beacon") { Description = "Beacon node of L1 (default: PRECONF_L1_BEACON)" };
+        Option<string> beacon = new("--beacon", "--l1-beacon")
+        {
+            Description = "Beacon node of L1 (default: PRECONF_L1_BEACON)",
+        };
         Option<bool> byNumber = new("--beacon-by-number") { Description = "The beacon endpoint names blocks by number (default: it is asked)" };
         Option<string> rollup = new("--rollup") { Description = "Address of the rollup contract", Required = true };
         Option<ulong> deploymentBlock = new("--deployment-block") { Description = "With --genesis: L1 block of the rollup's deployment, or one before it" };
@@ -59,7 +62,7 @@ internal static class ProveCommand
         ProverSettings SettingsOf(ParseResult arguments) => new()
         {
             Endpoints = arguments.GetValue(l1) is [_, ..] named
-                ? named
+                ? [.. named.SelectMany(static urls => urls.Split(',', StringSplitOptions.TrimEntries))]
                 : [.. L1Options.Servers(null)!.Select(static url => url.OriginalString)],
             Beacon = arguments.GetValue(beacon) ?? L1Options.Beacon(null)?.OriginalString,
             BeaconByNumber = arguments.GetValue(byNumber),

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
 using Cloud.L1.Client;
@@ -25,15 +26,27 @@ internal static class RewardCommand
         CreateClaim(terminal),
     };
 
+    private static UInt256? ReadReward(ArgumentResult result)
+    {
+        UInt256? wei = Ether.Read(result);
+        if (wei is { IsZero: true })
+        {
+            result.AddError("A reward of 0 ETH pays nobody.");
+        }
+
+        return wei;
+    }
+
     private static Command CreateOffer(Terminal terminal)
     {
-        Argument<UInt256?> amount = new("amount") { Description = "ETH for each proven checkpoint, such as 0.001", CustomParser = Ether.Read };
+        AmountInput<UInt256?> amount = new("ETH for each proven checkpoint, such as 0.001", ReadReward);
         PayerOptions payer = new();
         Option<Address?> rollup = RollupOptions.Rollup();
         Option<DirectoryInfo> data = RollupOptions.Data();
         Option<int?> lateShare = new("--late-share")
         {
-            Description = "Share of the reward for posting a locked checkpoint in its proposer's place, in basis points (default: 5000)",
+            Description = "Part of the reward that goes to whoever posts blocks which their proposer has not posted, "
+                + "in basis points (default: 5000)",
             CustomParser = result => OptionValues.Number(result, 0, WholeReward),
         };
         Option<UInt256?> money = new("--pay-in") { Description = "Initial balance of the fund in ETH; more can be sent to its address at any time (default: 0)", CustomParser = Ether.Read };
@@ -42,15 +55,9 @@ internal static class RewardCommand
             "offer",
             $"Deploys a reward fund. ETH that is paid in cannot be withdrawn. The paying key comes from --keystore or {L1Options.PayerVariable}. Exit code 1: L1 rejected it; 2: nothing was sent.")
         {
-            amount, payer.L1, rollup, data, lateShare, money, payer.Keystore, payer.Password, json,
+            payer.L1, rollup, data, lateShare, money, payer.Keystore, payer.Password, json,
         };
-        command.Validators.Add(result =>
-        {
-            if (result.GetResult(amount) is { Tokens.Count: > 0 } && result.GetValue(amount) is { IsZero: true })
-            {
-                result.AddError("A reward of 0 ETH pays nobody.");
-            }
-        });
+        amount.AddTo(command);
         command.SetAction(async (arguments, cancellationToken) =>
         {
             if (RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(data)) is not var (contract, deployment))
@@ -89,7 +96,7 @@ internal static class RewardCommand
 
             L1Sender sender =
                 await L1Options.OpenAsync(terminal, client, paying.Key, cancellationToken).ConfigureAwait(false);
-            UInt256 reward = arguments.GetValue(amount)!.Value;
+            UInt256 reward = amount.Of(arguments)!.Value;
             (SenderOutcome outcome, Address? fund) = await new PublicationFund(sender, client)
                 .CreateAsync(contract, reward, (ushort)(arguments.GetValue(lateShare) ?? DefaultLateShare), arguments.GetValue(money) ?? default, cancellationToken).ConfigureAwait(false);
             if (fund is not { } address)

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using Cloud.Protocol.Inputs;
+using Cloud.Protocol.Primitives;
 using Spectre.Console;
 
 namespace Cloud.Cli.Commands;
@@ -110,8 +112,13 @@ internal static class StatusCommand
         console.Write(slots);
         foreach (JsonElement publisher in overview.GetProperty("publishers").EnumerateArray())
         {
-            console.MarkupLineInterpolated(
-                $"publisher {publisher.GetProperty("address").GetString()}: {publisher.GetProperty("balance").GetString()} wei, {publisher.GetProperty("inFlight").GetArrayLength()} in flight, runway {publisher.GetProperty("runwayCheckpoints")} checkpoints");
+            UInt256 balance = UInt256.Parse(publisher.GetProperty("balance").GetString() ?? "0");
+            string runway = publisher.GetProperty("runwayCheckpoints") is { ValueKind: JsonValueKind.Number } left
+                ? $", enough for {left} checkpoints"
+                : "";
+            console.WriteLine(
+                $"publisher {publisher.GetProperty("address")}: {EtherAmount.Text(balance)}{runway}; "
+                + $"{publisher.GetProperty("inFlight").GetArrayLength()} on their way to L1");
         }
     }
 }

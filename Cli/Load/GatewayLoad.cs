@@ -184,7 +184,7 @@ internal sealed class GatewayLoad : ILoadWatch
                 {
                     return sent is SendOutcome.InsufficientFunds
                         ? ($"{_payer.Address} has not enough on chain {_chainId} to give {senders.Length} accounts "
-                            + $"{needed} wei each", ifPoor)
+                            + $"{EtherAmount.Text(needed)} each", ifPoor)
                         : ($"the funding of {sender.Address} was rejected: {ReasonOf(sent)}",
                             "try again, or name another account with --keystore");
                 }

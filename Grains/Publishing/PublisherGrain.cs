@@ -1,6 +1,5 @@
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
-using Cloud.Consensus.Proposing;
 using Cloud.Consensus.Settings;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;

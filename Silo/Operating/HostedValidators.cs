@@ -7,6 +7,7 @@ using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Silo.Operating;
@@ -116,7 +117,8 @@ internal sealed class HostedValidators(
         }
 
         return balance > stake ? null : new HostedOutcome.Asked(new ValidatorOutcome.NotDone(new SenderOutcome.NotSent(
-            $"{Payer} has insufficient funds: {balance} wei, and needs a stake of {stake} and gas. Send ETH to it.")));
+            $"{Payer} has insufficient funds: it has {EtherAmount.Text(balance)} on L1, and needs a stake of "
+            + $"{EtherAmount.Text(stake)} and gas. Send ETH to it.")));
     }
 
     /// <summary>Corrects the charge. A registration whose fate is unknown keeps it, since it may be mined.</summary>

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Slashing;
@@ -58,7 +59,8 @@ internal sealed partial class EvidenceDuty
         switch (step)
         {
             case EvidenceStep.Punished punished:
-                LogPunished(punished.Offender, punished.Amount, punished.Position.ToString(), punished.Transaction);
+                string lost = EtherAmount.Text(punished.Amount);
+                LogPunished(punished.Offender, lost, punished.Position.ToString(), punished.Transaction);
                 break;
             case EvidenceStep.Delayed delayed:
                 LogDelayed(delayed.Position.ToString(), delayed.Offender, delayed.Reason.TrimEnd('.'), delayed.Wait);
@@ -76,8 +78,8 @@ internal sealed partial class EvidenceDuty
     [LoggerMessage(
         7,
         LogLevel.Warning,
-        "{Offender} lost {Amount} wei of its stake for two signatures ({Position}), in L1 transaction {Transaction}")]
-    private partial void LogPunished(Address offender, UInt256 amount, string position, Hash256 transaction);
+        "{Offender} lost {Amount} of its stake for two signatures ({Position}), in L1 transaction {Transaction}")]
+    private partial void LogPunished(Address offender, string amount, string position, Hash256 transaction);
 
     [LoggerMessage(
         8,

@@ -3,6 +3,7 @@ using Cloud.Duties.Alarms;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
 using Cloud.L1.Work;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Following;
@@ -185,7 +186,8 @@ public sealed partial class L1Duties : HostedDuties
 
         foreach (PublicationReward reward in paid)
         {
-            LogRewarded(reward.Number, reward.Amount, reward.To);
+            string amount = EtherAmount.Text(reward.Amount);
+            LogRewarded(reward.Number, amount, reward.To);
         }
 
         if (problem is not null)
@@ -215,8 +217,8 @@ public sealed partial class L1Duties : HostedDuties
     [LoggerMessage(10, LogLevel.Information, "The withdrawals up to checkpoint {Number}, for the portal: {Outcome}")]
     private partial void LogOutput(ulong number, string outcome);
 
-    [LoggerMessage(11, LogLevel.Information, "The fund has paid {Amount} wei for checkpoint {Number} to {To}")]
-    private partial void LogRewarded(ulong number, UInt256 amount, Address to);
+    [LoggerMessage(11, LogLevel.Information, "The fund has paid {Amount} for checkpoint {Number} to {To}")]
+    private partial void LogRewarded(ulong number, string amount, Address to);
 
     [LoggerMessage(12, LogLevel.Warning, "The fund has not paid for all checkpoints of this installation: {Problem}")]
     private partial void LogNotRewarded(string problem);

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Cloud.Duties.Alarms;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Slashing;
@@ -71,7 +72,7 @@ internal sealed partial class LockDuties(
                 Count(nameof(called));
                 break;
             case WithholdingStep.Punished punished:
-                LogPunished(punished.Proposer, punished.Amount, punished.Slot, punished.Transaction);
+                LogPunished(punished.Proposer, EtherAmount.Text(punished.Amount), punished.Slot, punished.Transaction);
                 Count(nameof(punished));
                 break;
             case WithholdingStep.Useless useless:
@@ -105,8 +106,8 @@ internal sealed partial class LockDuties(
     [LoggerMessage(3, LogLevel.Warning, "The locked checkpoint of slot {Slot} is missing on L1, and was called for in L1 transaction {Transaction}")]
     private partial void LogCalled(ulong slot, Hash256 transaction);
 
-    [LoggerMessage(4, LogLevel.Warning, "{Proposer} lost {Amount} wei of its stake: it did not post the locked checkpoint of slot {Slot}. L1 transaction {Transaction}")]
-    private partial void LogPunished(Address proposer, UInt256 amount, ulong slot, Hash256 transaction);
+    [LoggerMessage(4, LogLevel.Warning, "{Proposer} lost {Amount} of its stake: it did not post the locked checkpoint of slot {Slot}. L1 transaction {Transaction}")]
+    private partial void LogPunished(Address proposer, string amount, ulong slot, Hash256 transaction);
 
     [LoggerMessage(5, LogLevel.Information, "{Proposer} pays nothing for the locked checkpoint of slot {Slot}: {Reason}")]
     private partial void LogUseless(Address proposer, ulong slot, string reason);

@@ -24,6 +24,7 @@ public sealed class TypedInputTests
 
     [Theory]
     [InlineData("deposit 1 --to", true)]
+    [InlineData("deposit --amount 1 --to", true)]
     [InlineData("withdraw --amount 1 --to", true)]
     [InlineData($"withdraw --transaction {Zero}111111111111111111111111 --redirect", true)]
     [InlineData("force", true)]
@@ -43,6 +44,18 @@ public sealed class TypedInputTests
             Assert.Contains("the zero address", await RefusalOfAsync($"{command} {Zero}"), StringComparison.Ordinal);
         }
     }
+
+    [Theory]
+    [InlineData("deposit", "Give the amount once")]
+    [InlineData("deposit 1 --amount 1", "Give the amount once")]
+    [InlineData("deposit --amount 1,5", "it is an amount of ETH")]
+    [InlineData("reward offer --amount 0", "pays nobody")]
+    [InlineData("force 0x1111111111111111111111111111111111111111 --amount x", "it is an amount of ETH")]
+    [InlineData("force 0x1111111111111111111111111111111111111111 --value x", "it is an amount of ETH")]
+    [InlineData("builder http://127.0.0.1:9 --secret s --beacon x", "http")]
+    [InlineData("claim --l1-beacon x", "http")]
+    public async Task Commands_share_the_names_of_their_options(string command, string refusal) =>
+        Assert.Contains(refusal, await RefusalOfAsync(command), StringComparison.Ordinal);
 
     [Fact]
     public async Task A_value_that_begins_with_an_at_sign_is_text_and_names_no_file()

@@ -143,12 +143,12 @@ internal sealed partial class ParentSearch(
     [LoggerMessage(3, LogLevel.Warning, "Slot {Slot} waits: {Unpublished} slots below it are not {Status}")]
     private static partial void LogHeldUp(ILogger logger, ulong slot, int unpublished, string status);
 
-    [LoggerMessage(4, LogLevel.Warning, "Slot {Slot} waits for L1. {Cause}")]
+    [LoggerMessage(4, LogLevel.Warning, "Slot {Slot} has no block yet, because the chain waits for L1. {Cause}")]
     private static partial void LogWaitsForL1(ILogger logger, ulong slot, string cause);
 
     [LoggerMessage(5, LogLevel.Warning, "Slot {Slot} waits for a quorum to decide or skip the slots from {Undecided}")]
     private static partial void LogUndecided(ILogger logger, ulong slot, ulong undecided);
 
-    [LoggerMessage(6, LogLevel.Warning, "Slot {Slot} waits for the replica: {Reason}")]
+    [LoggerMessage(6, LogLevel.Information, "Slot {Slot} has no block yet, because {Reason}")]
     private static partial void LogNotSynced(ILogger logger, ulong slot, string reason);
 }

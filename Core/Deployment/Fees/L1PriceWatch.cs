@@ -2,6 +2,7 @@ using Cloud.Duties.Alarms;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Deployment.Fees;
@@ -46,8 +47,9 @@ public sealed class L1PriceWatch(IL1Client client, FeePolicy policy, AlarmRegist
         alarms.Update(
             PricesAboveMaxFloor,
             policy.Prices is { } prices && terms.IsExceededAt(prices)
-                ? $"L1 reports a base fee of {prices.BaseFee} wei and a blob base fee of {prices.BlobBaseFee} wei. "
-                    + $"The floor of the base fee stays at its maximum, {terms.MaxFloor} wei."
+                ? $"L1 reports a base fee of {EtherAmount.Gwei(prices.BaseFee)} and a blob base fee of "
+                    + $"{EtherAmount.Gwei(prices.BlobBaseFee)}. "
+                    + $"The floor of the base fee stays at its maximum, {EtherAmount.Gwei(terms.MaxFloor)}."
                 : null);
     }
 }

@@ -24,8 +24,11 @@ internal sealed record SeatShare(int Seats, int Committee)
 
     /// <summary>A sentence without a full stop.</summary>
     public override string ToString() =>
-        Invariant($"one operator can hold {Seats} of {Committee} seats, and a quorum can lack {Spare}")
-        + (IsTolerated ? "" : ", so its outage stops the chain; let more operators join");
+        Invariant($"one operator can hold {Seats} of {Committee} seats in the committee")
+        + (IsTolerated
+            ? ", and the chain goes on without that operator"
+            : Invariant($". A block needs {Committee - Spare} signatures, so that operator's outage stops the chain")
+                + "; let more operators join");
 
     /// <summary>L1 knows no operators. Validators count as one's if they share a withdrawer, or are all here.</summary>
     /// <param name="all">The rollup's validators.</param>

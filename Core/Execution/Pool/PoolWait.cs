@@ -1,3 +1,4 @@
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Pool;
@@ -20,7 +21,8 @@ public abstract record PoolWait
     {
         /// <inheritdoc/>
         public override string Message =>
-            $"The fee cap of nonce {Nonce} is {FeeCap} wei, and the base fee is {BaseFee} wei. "
+            $"The fee cap of nonce {Nonce} is {EtherAmount.Gwei(FeeCap)}, and the base fee is "
+            + $"{EtherAmount.Gwei(BaseFee)}. "
             + "Wait until the base fee falls, or replace that transaction with a higher fee cap.";
     }
 
@@ -39,6 +41,7 @@ public abstract record PoolWait
     {
         /// <inheritdoc/>
         public override string Message =>
-            $"The sender's {Balance} wei do not cover its transactions up to nonce {Nonce}. Fund the account.";
+            $"The sender's {EtherAmount.Text(Balance)} do not cover its transactions up to nonce {Nonce}. "
+            + "Fund the account.";
     }
 }

@@ -1,3 +1,4 @@
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Sending;
@@ -22,8 +23,11 @@ public abstract record LaneAlarm
 
         /// <inheritdoc/>
         public override string Message => MaxTip is { } tip
-            ? $"A replacement for slot {Slot} needs a tip above {tip} wei. Raise Silo:MaxTipGwei, or wait."
-            : $"Posting slot {Slot} costs more than allowed: base fee {Market.BaseFee} wei, blob base fee {Market.BlobBaseFee} wei. Raise Silo:CheckpointMaxGwei or Silo:CheckpointMaxBlobGwei, or wait.";
+            ? $"A replacement for slot {Slot} needs a tip above {EtherAmount.Gwei(tip)}. "
+                + "Raise Silo:MaxTipGwei, or wait."
+            : $"Posting slot {Slot} costs more than allowed: L1's base fee is {EtherAmount.Gwei(Market.BaseFee)}, "
+                + $"and its blob base fee {EtherAmount.Gwei(Market.BlobBaseFee)}. "
+                + "Raise Silo:CheckpointMaxGwei or Silo:CheckpointMaxBlobGwei, or wait.";
     }
 
     /// <summary>A transaction pays the base fees, no block takes it, and no higher bid is possible.</summary>
@@ -46,7 +50,9 @@ public abstract record LaneAlarm
     public sealed record Unfunded(Address Publisher, UInt256 Balance, UInt256 Needed) : LaneAlarm
     {
         /// <inheritdoc/>
-        public override string Message => $"Publisher {Publisher} has {Balance} wei and needs {Needed}. Send ETH to it, or name another key with Silo:Keys:Publisher.";
+        public override string Message =>
+            $"Publisher {Publisher} has {EtherAmount.Text(Balance)} and needs {EtherAmount.Text(Needed)}. "
+            + "Send ETH to it, or name another key with Silo:Keys:Publisher.";
     }
 
     /// <summary>The key has transactions without blobs in the pool.</summary>
@@ -73,7 +79,9 @@ public abstract record LaneAlarm
     public sealed record LowRunway(Address Publisher, UInt256 Balance, ulong Runway) : LaneAlarm
     {
         /// <inheritdoc/>
-        public override string Message => $"Publisher {Publisher} has {Balance} wei, enough for {Runway} publications at today's prices. Send ETH to it soon.";
+        public override string Message =>
+            $"Publisher {Publisher} has {EtherAmount.Text(Balance)}, enough for {Runway} publications at today's "
+            + "prices. Send ETH to it soon.";
     }
 
     /// <summary>A key does not sign.</summary>

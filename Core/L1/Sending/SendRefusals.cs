@@ -1,6 +1,7 @@
 using System.Globalization;
 using Cloud.L1.Abi;
 using Cloud.L1.JsonRpc;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Sending;
@@ -54,16 +55,18 @@ internal static class SendRefusals
         new(alarm switch
         {
             LaneAlarm.FeeCeiling { MaxTip: { } tip } =>
-                $"A replacement needs a tip above {tip} wei. Wait for a lower price, or raise Silo:MaxTipGwei.",
+                $"A replacement needs a tip above {EtherAmount.Gwei(tip)}. "
+                + "Wait for a lower price, or raise Silo:MaxTipGwei.",
             LaneAlarm.FeeCeiling when view.Market.BlobBaseFee > policy.MaxBlobFeeCap =>
-                $"A unit of blob gas costs {view.Market.BlobBaseFee} wei on L1, and may cost {policy.MaxBlobFeeCap}. "
-                + "Wait for a lower price, or raise the ceiling.",
+                $"Blob gas costs {EtherAmount.Gwei(view.Market.BlobBaseFee)} on L1, and the limit is "
+                + $"{EtherAmount.Gwei(policy.MaxBlobFeeCap)}. Wait for a lower price, or raise the limit.",
             LaneAlarm.FeeCeiling =>
-                $"A unit of gas costs {view.Market.BaseFee + policy.MinTip} wei on L1, "
-                + $"and may cost {policy.MaxFeeCap}. Wait for a lower price, or raise the ceiling.",
+                $"Gas costs {EtherAmount.Gwei(view.Market.BaseFee + policy.MinTip)} on L1, and the limit is "
+                + $"{EtherAmount.Gwei(policy.MaxFeeCap)}. Wait for a lower price, or raise the limit.",
             LaneAlarm.Unfunded unfunded =>
-                $"{unfunded.Publisher} has insufficient funds: {unfunded.Balance} wei, and the transaction may need "
-                + $"{unfunded.Needed}{(request.Value.IsZero ? "" : " with its value")}. Send ETH to it.",
+                $"{unfunded.Publisher} has insufficient funds: it has {EtherAmount.Text(unfunded.Balance)} on L1, "
+                + $"and the transaction needs up to {EtherAmount.Text(unfunded.Needed)}"
+                + $"{(request.Value.IsZero ? " for gas" : ", gas included")}. Send ETH to it.",
             LaneAlarm.WrongKind kind =>
                 $"{kind.Publisher} has a transaction {(request.Sidecar is null ? "with" : "without")} blobs in the "
                 + "mempool, which accepts only one kind per key at a time. Try again when that one is mined.",
@@ -80,8 +83,8 @@ internal static class SendRefusals
         };
 
     public static SenderOutcome.NotSent Underpriced(Address key, LaneItem item) => new(
-        $"The mempool rejected a tip of {item.Last.Fees.Tip} wei for nonce {item.Nonce} of {key} as too low. "
-        + "Try again when nothing else sends with this key.");
+        $"The mempool rejected a tip of {EtherAmount.Gwei(item.Last.Fees.Tip)} for nonce {item.Nonce} of {key} as "
+        + "too low. Try again when nothing else sends with this key.");
 
     public static SenderOutcome.NotSent NonceTaken(Address key, ulong nonce) =>
         new($"Another transaction of {key} has used nonce {nonce}, or L1 has lost an earlier one. "

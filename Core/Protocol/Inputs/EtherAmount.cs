@@ -33,9 +33,16 @@ public static class EtherAmount
     /// <summary>Writes an amount.</summary>
     /// <param name="wei">Wei.</param>
     /// <returns>Such as <c>0.5 ETH</c>.</returns>
-    public static string Text(in UInt256 wei)
+    public static string Text(in UInt256 wei) => $"{Shift(wei, Decimals)} ETH";
+
+    /// <summary>Writes a price of gas.</summary>
+    /// <param name="wei">Wei for a unit of gas.</param>
+    /// <returns>Such as <c>1.5 gwei</c>.</returns>
+    public static string Gwei(in UInt256 wei) => $"{Shift(wei, Decimals / 2)} gwei";
+
+    private static string Shift(in UInt256 wei, int decimals)
     {
-        string digits = wei.ToString().PadLeft(Decimals + 1, '0');
-        return $"{digits[..^Decimals]}.{digits[^Decimals..]}".TrimEnd('0').TrimEnd('.') + " ETH";
+        string digits = wei.ToString().PadLeft(decimals + 1, '0');
+        return $"{digits[..^decimals]}.{digits[^decimals..]}".TrimEnd('0').TrimEnd('.');
     }
 }

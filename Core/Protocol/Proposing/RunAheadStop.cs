@@ -19,7 +19,7 @@ public abstract record RunAheadStop
     {
         /// <inheritdoc/>
         public override string Cause =>
-            Invariant($"L1 has not accepted the locked checkpoint of slot {OldestSlot}, and the chain runs at most ")
+            Invariant($"L1 does not have the blocks of slot {OldestSlot} yet, and the chain may run at most ")
             + Invariant($"{MaxSlots} slots ahead of L1 (--max-backlog)");
     }
 

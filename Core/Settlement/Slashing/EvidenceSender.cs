@@ -3,6 +3,7 @@ using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
 using Cloud.L1.Work;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Watching;
@@ -165,7 +166,7 @@ public sealed class EvidenceSender
         UInt256 penalty = penalties.Of(penalties.Equivocation, offender.Stake);
         return obstacle is ContractCallOutcome.Delayed delayed ? delayed.Reason
             : obstacle is null && penalty <= view.Head.BaseFeePerGas * gas
-                ? $"it is ejected already, and the gas costs more than its penalty of {penalty} wei"
+                ? $"it is ejected already, and the gas costs more than its penalty of {EtherAmount.Text(penalty)}"
             : null;
     }
 

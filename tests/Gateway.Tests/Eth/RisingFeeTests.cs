@@ -115,7 +115,7 @@ public sealed class RisingFeeTests
         Assert.Equal("pending", waits.GetProperty("state").GetString());
         Assert.Equal("below-base-fee", waits.GetProperty("waiting").GetProperty("reason").GetString());
         Assert.StartsWith(
-            "The fee cap of nonce 0 is 1000000000 wei, and the base fee is 1128906250 wei.",
+            "The fee cap of nonce 0 is 1 gwei, and the base fee is 1.12890625 gwei.",
             waits.GetProperty("waiting").GetProperty("message").GetString(),
             StringComparison.Ordinal);
         Assert.Equal(JsonValueKind.Null, (await StatusAsync(other)).GetProperty("waiting").ValueKind);

@@ -147,7 +147,7 @@ public sealed partial class ReferenceTests
             .. command.Arguments.Where(static argument => !argument.Hidden).Select(static argument =>
                 new[] { $"`{argument.Name.ToUpperInvariant()}`", "", Cell(argument.Description) }),
             .. command.Options.Where(static option => option is not (HelpOption or VersionOption) && !option.Hidden)
-                .Select(static option => new[] { $"`{option.Name}`", DefaultOf(option), Cell(option.Description) }),
+                .Select(static option => new[] { NamesOf(option), DefaultOf(option), Cell(option.Description) }),
         ];
         string table = rows.Length == 0 ? "" : $"\n{TableOf(["argument", "default", "meaning"], rows)}";
         return command.Subcommands.Where(static inner => !inner.Hidden)
@@ -155,6 +155,9 @@ public sealed partial class ReferenceTests
             .SelectMany(inner => Sections(inner, $"{name} {inner.Name}"))
             .Prepend($"## {name}\n\n{Cell(command.Description)}\n{table}");
     }
+
+    private static string NamesOf(Option option) =>
+        string.Join(", ", option.Aliases.Prepend(option.Name).Select(static name => $"`{name}`"));
 
     /// <summary>A default that the description gives is left out, since it can depend on the environment.</summary>
     private static string DefaultOf(Option option) => option switch

@@ -284,7 +284,7 @@ public sealed class L1SenderTests : IAsyncLifetime
 
         Assert.IsType<SenderOutcome.NotMined>(await sender.SendAsync(Payment, Cancel));
 
-        Assert.Contains("may cost 50000000000", Assert.Single(alarms.Active).Cause, StringComparison.Ordinal);
+        Assert.Contains("the limit is 50 gwei", Assert.Single(alarms.Active).Cause, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -324,7 +324,7 @@ public sealed class L1SenderTests : IAsyncLifetime
             Payment with { Sidecar = BlobSidecarBuilder.Build([new byte[BlobSidecar.BlobLength]], 1) }, Cancel);
 
         Assert.Contains(
-            "blob gas costs", Assert.IsType<SenderOutcome.NotSent>(outcome).Message, StringComparison.Ordinal);
+            "Blob gas costs", Assert.IsType<SenderOutcome.NotSent>(outcome).Message, StringComparison.Ordinal);
         await AssertPaidAsync(times: 0);
     }
 

@@ -94,7 +94,7 @@ public sealed class EvidenceSenderTests : IAsyncLifetime
         await PriceAsync("0x174876e800");
         WatcherView view = await ViewAsync();
         EvidenceStep.Delayed first = Assert.IsType<EvidenceStep.Delayed>(await sender.TickAsync(view, Cancel));
-        Assert.Contains("may cost 20000000000", first.Reason, StringComparison.Ordinal);
+        Assert.Contains("the limit is 20 gwei", first.Reason, StringComparison.Ordinal);
         Assert.Equal(TimeSpan.FromSeconds(15), first.Wait);
         Assert.Null(await sender.TickAsync(view, Cancel));
         Assert.Equal(1, sender.Waiting);
