@@ -114,10 +114,24 @@ internal sealed record RemoveKey(string Hash, bool Cascades = false) : ITenantCo
     /// <inheritdoc/>
     public TenantChange<TenantConfig> Apply(TenantConfig state, DateTimeOffset now)
     {
-        if (Cascades && state.Keys.FirstOrDefault(key => key.Hash == Hash) is { } maker)
+        if (state.Keys.FirstOrDefault(key => key.Hash == Hash) is not { } gone)
         {
-            (ImmutableArray<ApiKey> keys, ImmutableArray<StoredWebhook> hooks) = state.MadeBy(maker);
+            return new(state, IsDated: true);
+        }
+
+        if (Cascades)
+        {
+            (ImmutableArray<ApiKey> keys, ImmutableArray<StoredWebhook> hooks) = state.MadeBy(gone);
             state = state with { Keys = state.Keys.RemoveRange(keys), Hooks = state.Hooks.RemoveRange(hooks) };
+        }
+        else if (state.Keys.FirstOrDefault(key => key.Id == gone.Creator()) is { Id: var heir })
+        {
+            // Otherwise a leaked key could hide what it has made behind a key that it deletes.
+            state = state with
+            {
+                Keys = [.. state.Keys.Select(key => key.Creator() == gone.Id ? key with { MadeBy = heir } : key)],
+                Hooks = [.. state.Hooks.Select(hook => hook.Owner == gone.Id ? hook with { Owner = heir } : hook)],
+            };
         }
 
         return new(state with { Keys = state.Keys.RemoveAll(key => key.Hash == Hash) }, IsDated: true);

@@ -25,11 +25,18 @@ internal static class FleetUsage
 
         CancellationToken aborted = request.HttpContext.RequestAborted;
         Reading[] hosted = await Task.WhenAll(fleet.All.Select(one => ReadAsync(one.Name, one.Folder, one, aborted)));
-        Reading[] removed =
-            await Task.WhenAll(fleet.Removed.Select(one => ReadAsync(one.Name, one.Folder, null, aborted)));
+        Reading[] removed = await Task.WhenAll(fleet.Removed.Select(
+            async one => await ReadAsync(one.Name, one.Folder, null, aborted) with { Id = one.Id }));
 
-        // A backup carries the months along, so a node that was added again has those of its removed folders.
-        Reading[] all = [.. hosted.Concat(removed).DistinctBy(static one => one.Identity)];
+        // A name that has had two holders is the newest one's, so that no two customers have the same row.
+        HashSet<string> names = [];
+        Reading[] all =
+        [
+            .. hosted.Concat(removed).GroupBy(static one => one.Identity, static (_, same) => same.Aggregate(Join))
+                .Select(one => names.Add(one.Name) || one.Source is null
+                    ? one
+                    : one with { Source = one.Source with { Rollup = one.Id } }),
+        ];
         string[] missing = [.. all.Where(static one => one.Source is null).Select(static one => one.Name)];
         return missing.Length > 0 && partial != "true"
             ? Results.Problem(
@@ -37,6 +44,20 @@ internal static class FleetUsage
                 statusCode: StatusCodes.Status503ServiceUnavailable)
             : Results.Bytes(
                 export.Write(all.Select(static one => one.Source).OfType<UsageExport.Source>()), export.ContentType);
+    }
+
+    /// <summary>A node that was added again has the months of its backup, which may lack later ones.</summary>
+    private static Reading Join(Reading newer, Reading older)
+    {
+        if (newer.Source is not { } kept || older.Source is not { } before)
+        {
+            return newer;
+        }
+
+        IEnumerable<MonthUsage> months = kept.Usage.Months.Concat(before.Usage.Months)
+            .GroupBy(static one => one.Month, static (_, same) => same.MaxBy(static one => one.Counts.Units)!);
+        TenantUsage usage = kept.Usage with { Months = [.. months.OrderBy(static one => one.Month)] };
+        return newer with { Source = kept with { Usage = usage, Payments = kept.Payments.Union(before.Payments) } };
     }
 
     private static async Task<Reading> ReadAsync(
@@ -72,5 +93,9 @@ internal static class FleetUsage
     /// <param name="Name">The rollup's name.</param>
     /// <param name="Identity">The same for all folders with one node's keys.</param>
     /// <param name="Source">Null where it cannot be read.</param>
-    private sealed record Reading(string Name, string Identity, UsageExport.Source? Source);
+    private sealed record Reading(string Name, string Identity, UsageExport.Source? Source)
+    {
+        /// <summary>The id of a removed rollup.</summary>
+        public string Id { get; init; } = Name;
+    }
 }

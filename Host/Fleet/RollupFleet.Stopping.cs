@@ -80,11 +80,15 @@ internal sealed partial class RollupFleet
         SetAside.FirstOrDefault(one => one.Name == name && RequestMarks.Has(one.Folder, mark));
 
     /// <summary>The answer for a request whose earlier attempt has brought a rollup; null for any other.</summary>
-    private FleetChange.Done? FindBrought(string? name, string? mark) => name is not null
-        && (RequestMarks.Has(FindCreation(name)?.Folder, mark) || RequestMarks.Has(Find(name)?.Folder, mark)
-            || FindSetAside(name, mark) is not null)
-            ? new(name)
-            : null;
+    private FleetChange? FindBrought(string? name, string? mark) => name is null ? null
+        : RequestMarks.Has(FindCreation(name)?.Folder, mark) || RequestMarks.Has(Find(name)?.Folder, mark)
+            ? new FleetChange.Done(name)
+
+        // The name may be another customer's by now, so the answer must not describe its holder.
+        : FindSetAside(name, mark) is not null ? new FleetChange.Refused(
+            $"This request has brought the rollup {name}, which has been removed since.",
+            "Send a new request, with another idempotency key.")
+        : null;
 
     private async Task<FleetChange> HaltAsync(string name, Halt halt, CancellationToken token)
     {
@@ -128,10 +132,10 @@ internal sealed partial class RollupFleet
         (string name, string folder) = (rollup.Name, rollup.Folder);
         if (Find(name) != rollup)
         {
-            return new FleetChange.Refused($"Another request has changed the rollup {name}.", "Try again.")
-            {
-                WasOvertaken = true,
-            };
+            // This is not tried again, because the name may be another rollup's by now.
+            return Find(name) is null
+                ? Missing(name)
+                : new FleetChange.Refused($"Another request has changed the rollup {name}.", "Try again.");
         }
 
         await rollup.DisposeAsync().ConfigureAwait(false);
@@ -146,7 +150,7 @@ internal sealed partial class RollupFleet
 
             StopRecord stop = earlier
                 ?? new(TimeProvider.System.GetUtcNow(), !halt.IsForced, rollup.Guest?.Signs == true, halt.Effects);
-            HandedOverPool pool = stop.IsDrained && !rollup.IsGuest
+            HandedOverPool pool = stop.IsDrained && !halt.IsForced && !rollup.IsGuest
                 ? (earlier is null ? HandedOverPool.Of(rollup.Replica, folder) : StopRecord.LoadPool(folder))
                 : new(0, []);
 

@@ -130,7 +130,7 @@ internal sealed partial class RollupFleet : IAsyncDisposable
         try
         {
             string folder = Path.Combine(_options.Folder, name);
-            if (((FleetChange?)FindBrought(name, mark) ?? RefuseTaken(name)) is { } taken)
+            if ((FindBrought(name, mark) ?? RefuseTaken(name)) is { } taken)
             {
                 return taken;
             }

@@ -96,7 +96,8 @@ internal static class RollupHandover
             return pool.Transactions.Count + pool.Dropped.Count > 0 ? pool.Encode() : null;
         }
 
-        if (!File.Exists(file))
+        // The tenants' file has the imported webhooks, and only there does the password protect their secrets.
+        if (!File.Exists(file) || (name == WebhooksFile && File.Exists(Path.Combine(folder, RollupBackup.TenantsFile))))
         {
             return null;
         }

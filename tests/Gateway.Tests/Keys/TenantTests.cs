@@ -173,6 +173,21 @@ public sealed class TenantTests
     }
 
     [Fact]
+    public async Task A_key_cannot_hide_what_it_has_made_behind_one_that_it_deletes()
+    {
+        await using StatusChain chain = await StartAsync();
+        string leaked = await MakeAsync(chain, """{"id":"leaked","role":"admin"}""");
+        string between = (await ExpectAsync(chain, 200, "POST keys", leaked, """{"id":"between","role":"admin"}"""))
+            .GetProperty("secret").GetString()!;
+        await ExpectAsync(chain, 200, "POST keys", between, """{"id":"kept","role":"admin"}""");
+        await ExpectAsync(chain, 200, "POST webhooks", between, """{"id":"tap","url":"https://hooks.invalid/"}""");
+        await ExpectAsync(chain, 200, "DELETE keys/between", leaked);
+
+        JsonElement removed = await ExpectAsync(chain, 200, "DELETE keys/leaked?cascade=true", Host);
+        Assert.Equal("""{"keys":["kept"],"webhooks":["tap"]}""", $"{removed.GetProperty("made")}");
+    }
+
+    [Fact]
     public async Task A_customer_who_takes_the_name_of_a_deleted_key_cannot_revoke_the_hosts_keys_with_it()
     {
         await using StatusChain chain = await StartAsync();
