@@ -7,6 +7,14 @@ RUN cd dashboard && npm ci --no-audit --no-fund
 COPY dashboard dashboard
 RUN cd dashboard && npm run -s build
 
+# The second prover shares nothing with the node, so it has an image of its own: docker build --target prover.
+FROM node:26-bookworm-slim AS prover
+WORKDIR /program
+COPY clients/prover .
+RUN npm ci --no-audit --no-fund && npm run -s build && npm prune --omit=dev
+USER node
+ENTRYPOINT ["node", "/program/dist/cli.js"]
+
 FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 RUN apt-get update \
     && apt-get install -y --no-install-recommends gcc libc6-dev nodejs npm \

@@ -15,7 +15,7 @@ Builds these packages into artifacts/packages, for this machine's CPU architectu
   PreconfCloud.GplContracts  WETH9, the EntryPoints and CreateX for block 0, under the GPL and AGPL
   preconf-verify             the proof verifier, an npm package
   preconf-prover             the second implementation's prover, an npm package
-docs/build/test-chain.md and docs/operate/deploy.md say how to install them.
+docs/build/test-chain.md and docs/operate/install.md say how to install them.
 With WithGplContracts=false in the environment, no other package holds or depends on the GPL one.
 TEXT
     exit 0 ;;

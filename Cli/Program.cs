@@ -17,4 +17,5 @@ if (Console.IsOutputRedirected)
     AnsiConsole.Profile.Capabilities.ColorSystem = ColorSystem.NoColors;
 }
 
-return await CloudCommand.RunAsync(args, AnsiConsole.Console, Console.Out, Console.Error, TimeProvider.System);
+TextReader? person = Console.IsInputRedirected ? null : Console.In;
+return await CloudCommand.RunAsync(args, AnsiConsole.Console, Console.Out, Console.Error, TimeProvider.System, person);

@@ -25,6 +25,30 @@ internal sealed record Terminal(IAnsiConsole Console, TextWriter Output, TextWri
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
+    /// <summary>Where a person answers; null if none is there.</summary>
+    public TextReader? Input { get; init; }
+
+    /// <summary>Asks a person, without mixing the question into a result.</summary>
+    /// <returns>Null if nobody answers.</returns>
+    public string? Ask(string question)
+    {
+        if (Input is null)
+        {
+            return null;
+        }
+
+        Errors.Write($"{question} ");
+        return Input.ReadLine()?.Trim();
+    }
+
+    /// <summary>The same with the lines for people among the errors, so that the output is only JSON.</summary>
+    public Terminal WithoutOutput()
+    {
+        IAnsiConsole errors = AnsiConsole.Create(new() { Out = new AnsiConsoleOutput(Errors), Ansi = AnsiSupport.No });
+        errors.Profile.Width = Console.Profile.Width;
+        return this with { Console = errors };
+    }
+
     /// <summary>Writes a document.</summary>
     public void Json(object document) => Output.WriteLine(JsonSerializer.Serialize(document, document.GetType(), Options));
 

@@ -134,12 +134,14 @@ install_model_checker() {
   install_debian "${missing[@]}"
 }
 
-# A browser for the tests of the dashboard, what checks the alert rules, and a database for clusters.
+# A browser for the tests of the dashboard, the programs of the generated services, and a database for clusters.
 install_test_tools() {
   local missing=()
   have chromium-headless-shell || have google-chrome || [ -n "${CHROMIUM:-}" ] \
     || missing+=(chromium-headless-shell fonts-dejavu-core)
   have promtool || missing+=(prometheus)
+  have prometheus-alertmanager || have alertmanager || missing+=(prometheus-alertmanager)
+  have caddy || missing+=(caddy)
   have systemd-analyze || missing+=(systemd)
   [ -d /usr/lib/postgresql ] || missing+=(postgresql)
   install_debian "${missing[@]}"

@@ -3,6 +3,7 @@ using System.CommandLine.Invocation;
 using Cloud.Cli.CommandLine;
 using Cloud.L1.JsonRpc;
 using Cloud.Legacy;
+using Cloud.Storage;
 using Spectre.Console;
 
 namespace Cloud.Cli.Commands;
@@ -16,11 +17,18 @@ internal static class CloudCommand
     /// <param name="output">For programs.</param>
     /// <param name="errors">What went wrong.</param>
     /// <param name="time">The clock.</param>
+    /// <param name="input">Where a person answers; null if none is there.</param>
     /// <returns>The exit code.</returns>
-    public static async Task<int> RunAsync(string[] arguments, IAnsiConsole console, TextWriter output, TextWriter errors, TimeProvider time)
+    public static async Task<int> RunAsync(
+        string[] arguments,
+        IAnsiConsole console,
+        TextWriter output,
+        TextWriter errors,
+        TimeProvider time,
+        TextReader? input = null)
     {
         OlderContracts.Register();
-        Terminal terminal = new(console, output, errors, time);
+        Terminal terminal = new(console, output, errors, time) { Input = input };
         if (SecretUrls.Find(arguments) is var (secret, instead))
         {
             terminal.Fail(secret, instead);
@@ -28,7 +36,7 @@ internal static class CloudCommand
         }
 
         RootCommand root = Create(terminal);
-        ReportFailuresOfL1(root, terminal);
+        ReportFailures(root, terminal);
 
         // By default, a value that begins with @ would name a file of arguments.
         ParseResult parsed = root.Parse(
@@ -44,8 +52,8 @@ internal static class CloudCommand
         return await parsed.InvokeAsync(new InvocationConfiguration { Output = output, Error = errors }).ConfigureAwait(false);
     }
 
-    /// <summary>Lets a command and those below it end with a message and an exit code if L1 fails.</summary>
-    private static void ReportFailuresOfL1(Command command, Terminal terminal)
+    /// <summary>Lets a command and those below it end with a message and an exit code if L1, a file or a setting fails.</summary>
+    private static void ReportFailures(Command command, Terminal terminal)
     {
         if (command.Action is AsynchronousCommandLineAction action)
         {
@@ -59,12 +67,22 @@ internal static class CloudCommand
                 {
                     return L1Options.Fail(terminal, exception.Failure);
                 }
+                catch (SettingException wrong)
+                {
+                    terminal.Fail(wrong.Message, wrong.Remedy);
+                    return ExitCode.Unusable;
+                }
+                catch (StorageException failure)
+                {
+                    terminal.Fail($"{failure.File}: {failure.Rule}", failure.Remedy);
+                    return ExitCode.Unusable;
+                }
             });
         }
 
         foreach (Command below in command.Subcommands)
         {
-            ReportFailuresOfL1(below, terminal);
+            ReportFailures(below, terminal);
         }
     }
 
@@ -83,7 +101,9 @@ internal static class CloudCommand
         ]),
         new("For operators",
         [
+            (InitCommand.Create(terminal), "Write the plan and the keys of a new rollup"),
             (DeployCommand.Create(terminal), "Deploy a rollup on an L1"),
+            (ServicesCommand.Create(terminal), "Write the systemd units or the compose file"),
             (StatusCommand.Create(terminal), "Show the rollup's status"),
             (DoctorCommand.Create(terminal), "Find what is wrong, and say what to fix"),
             (InspectCommand.Create(terminal), "Show a rollup's contract on L1"),

@@ -1,17 +1,16 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.Cli.Sites;
+using Cloud.Deployment.Descriptions;
 using Cloud.Deployment.Folders;
-using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Provisioning;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Batches;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Time;
 using Cloud.Settlement.BlobStores;
 using Cloud.Silo.Archiving;
 using Cloud.Silo.Rollups;
@@ -23,97 +22,58 @@ namespace Cloud.Cli.Commands;
 /// <summary><c>cloud deploy</c>: puts a new rollup on an L1 and makes the data folder of the process that will run it.</summary>
 internal static class DeployCommand
 {
-    private static readonly UInt256 Funds = UInt256.Parse("10000000000000000000000");
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(250);
+
+    private static bool HasPayerVariable =>
+        !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(L1Options.PayerVariable));
 
     /// <summary>Makes the command.</summary>
     public static Command Create(Terminal terminal)
     {
+        Option<FileInfo?> config = new("--config")
+        {
+            Description = "The plan of cloud init, in place of the options that describe the rollup. The payer's key, "
+                + "the password, the data folder and the backup are beside it",
+        };
+        Option<bool> yes = new("--yes") { Description = "With --config: deploy without asking" };
         Option<IReadOnlyList<Uri>?> l1 = L1Options.L1();
         Option<DirectoryInfo> data = new("--data") { Description = "The new data folder: keys, genesis and deployment", DefaultValueFactory = _ => new DirectoryInfo("data") };
-        Option<int?> chainId = new("--chain-id")
-        {
-            Description = "Chain id of the L2 (default: a random one; 7357 on a development chain)",
-            CustomParser = result => OptionValues.Number(result, 1, int.MaxValue),
-        };
-        Option<int?> committee = new("--committee") { Description = "Members of the committee, 1 to 128 (default: 4)", CustomParser = result => OptionValues.Number(result, PlanRanges.Committee) };
-        Option<TimingProfile?> profile = new("--profile") { Description = "continuous, pipelined or sequential (default: continuous)", CustomParser = OptionValues.Profile };
-        Option<TimeSpan?> l1Block = new("--l1-block") { Description = "Time between L1's blocks (default: 12s)", CustomParser = OptionValues.Duration };
-        Option<TimeSpan?> slot = new("--slot") { Description = "Duration of a slot (default: six L1 blocks)", CustomParser = OptionValues.Duration };
-        Option<TimeSpan?> chunk = new("--chunk") { Description = "Duration of a chunk, an L2 block (default: 6s)", CustomParser = OptionValues.Duration };
-        Option<int?> maxGas = CapacityOptions.MaxGas();
-        Option<int?> maxData = CapacityOptions.MaxData();
-        Option<int?> maxBlobs = CapacityOptions.MaxBlobs();
-        Option<TimeSpan?> maxBacklog = CapacityOptions.MaxBacklog();
-        Option<TimeSpan?> longestRest = new("--longest-rest")
-        {
-            Description = "How long the unused chain goes without a block on all its nodes, up to 1d; 0 posts in every "
-                + "slot (default: the founder's Silo:LongestRest; a host fixes its own)",
-            CustomParser = static result => Durations.Parse(result.Tokens[0].Value) ?? OptionValues.Duration(result),
-        };
-        Option<IngestMode?> ingest = IngestOptions.Ingest();
-        Option<TimeSpan?> batchInterval = IngestOptions.BatchInterval();
-        Option<BatchScheme?> batchSignatures = IngestOptions.BatchSignatures();
-        Option<int?> epochSlots = new("--epoch-slots") { Description = "Slots per epoch, 1 to 1024; one proof covers an epoch (default: those of --max-backlog; 4 on a development chain)", CustomParser = result => OptionValues.Number(result, PlanRanges.EpochSlots) };
-        Option<int?> proofWindow = new("--proof-window") { Description = "Proof window: how many epochs after its end an epoch can still be proven (default: those of 7 days)", CustomParser = result => OptionValues.Number(result, PlanRanges.ProofWindow) };
-        Option<TimeSpan?> withdrawalDelay = new("--withdrawal-delay") { Description = "Time from a withdrawal's proof on L1 to its payment (default: 60m)", CustomParser = OptionValues.Duration };
-        Option<TimeSpan?> closeDelay = new("--close-delay") { Description = "Time without a proof after which anyone may begin to end the chain; at least the proof window plus one epoch (default: 30d)", CustomParser = OptionValues.Duration };
-        Option<int?> withholding = new("--withholding-penalty") { Description = "Share of stake that a proposer loses for passing by a locked checkpoint that was called for on L1, in basis points; 0 for none (default: 1700)", CustomParser = result => OptionValues.Number(result, PlanRanges.Penalty) };
-        Option<Address[]> fund = new("--fund")
-        {
-            Description = "On a development chain: an account that gets 10000 ETH in the L2 genesis, which nothing on "
-                + "L1 backs; can be repeated",
-            CustomParser = OptionValues.Accounts,
-        };
-        Option<L1Network?> network = new("--network")
-        {
-            Description = "mainnet, sepolia or hoodi: sets L1's block time, and checks that --l1 is that network",
-            CustomParser = result => OptionValues.Choice<L1Network>(result, "mainnet, sepolia or hoodi"),
-        };
-        Option<bool> dryRun = new("--dry-run")
-        {
-            Description = "Check the plan, print the steps and their cost at today's prices, and send nothing",
-        };
-        ArchiveOption blobs = new($"The node's archive: {ArchiveStore.Forms}. A public L1 needs one");
         Option<FileInfo?> keystore = KeyOptions.Keystore();
         Option<FileInfo?> password = KeyOptions.PasswordFile();
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "deploy",
-            $"Deploys a rollup's contracts on an L1, registers its validators, and writes the data folder with which {Launcher.Node} --l1 URL --data FOLDER runs it. The paying key comes from --keystore or {L1Options.PayerVariable}. It needs the stake of each validator, up to 30 ETH for the node's keys, and gas. On a development chain (id 31337 or 1337) the default periods are seconds. On any other L1 it rejects a plan that is not safe, and lists what is missing. Exit code 2: the rollup is not deployed. The same command resumes an interrupted deployment.")
+            "Deploys a rollup's contracts on an L1, registers its validators, and writes the node's data folder. With "
+            + "--config it first shows the plan and its cost and asks, and writes a backup at the end. The paying key "
+            + $"comes from --keystore, {L1Options.PayerVariable} or the plan's folder. On a development chain (id "
+            + "31337 or 1337) the default periods are seconds. On any other L1 it rejects a plan that is not safe, and "
+            + "lists what is missing. Exit code 2: the rollup is not deployed. The same command resumes an interrupted "
+            + "deployment.")
         {
-            l1, data, chainId, committee, profile, l1Block, slot, chunk, maxGas, maxData, maxBlobs, ingest, batchInterval, batchSignatures,
-            maxBacklog, longestRest, epochSlots, proofWindow, withdrawalDelay, closeDelay, withholding, fund, network,
-            blobs, dryRun, keystore, password, json,
+            config, yes, l1, data, keystore, password, json,
         };
-        SafeguardOptions safeguards = new();
-        safeguards.AddTo(command);
+        DescriptionOptions options = new(command, FieldUse.Deploy);
         NamedValidatorOptions named = new();
         named.AddTo(command);
+        command.Validators.Add(result =>
+        {
+            if (result.GetResult(config) is not null && result.GetResult(data) is { Implicit: false })
+            {
+                result.AddError("--data and --config exclude each other: the data folder is beside the plan.");
+            }
+        });
         command.SetAction(async (arguments, cancellationToken) =>
         {
-            RollupPlan plan = RollupPlan.On(arguments.GetValue(l1Block) ?? RollupPlan.EthereumSlot);
-            plan = plan with
+            if (options.Read(terminal, arguments, RollupDescription.Empty) is not { } typed)
             {
-                CommitteeSize = arguments.GetValue(committee) ?? plan.CommitteeSize,
-                Profile = arguments.GetValue(profile) ?? plan.Profile,
-                Slot = arguments.GetValue(slot) ?? plan.Slot,
-                Chunk = arguments.GetValue(chunk) ?? plan.Chunk,
-                Capacity = plan.Capacity.With(arguments.GetValue(maxGas), arguments.GetValue(maxData), arguments.GetValue(maxBlobs)),
-                Ingest = arguments.GetValue(ingest) ?? plan.Ingest,
-                BatchInterval = arguments.GetValue(batchInterval),
-                BatchScheme = arguments.GetValue(batchSignatures),
-                MaxBacklog = arguments.GetValue(maxBacklog),
-                LongestRest = arguments.GetValue(longestRest),
-                WithholdingPenalty = (ushort)(arguments.GetValue(withholding) ?? plan.WithholdingPenalty),
-                WithdrawalDelay = arguments.GetValue(withdrawalDelay) ?? plan.WithdrawalDelay,
-                Accounts = [.. (arguments.GetValue(fund) ?? []).Distinct().Select(static account => new GenesisAccount(account, Funds))],
-            };
-            plan = arguments.GetValue(epochSlots) is { } slots ? plan with { EpochSlots = (uint)slots } : plan;
-            plan = arguments.GetValue(proofWindow) is { } epochs ? plan with { ProofWindow = (uint)epochs } : plan;
-            plan = arguments.GetValue(closeDelay) is { } delay ? plan with { CloseDelay = delay } : plan;
-            plan = safeguards.ApplyTo(plan, arguments);
-            if (!Fits(terminal, plan, arguments.GetValue(network)))
+                return ExitCode.Unusable;
+            }
+
+            FileInfo? file = arguments.GetValue(config);
+            Site? site = file is null ? null : PlannedDeployment.Read(terminal, file, typed);
+            RollupDescription description = site?.Description ?? typed;
+            RollupPlan plan = description.ToPlan();
+            if ((file is not null && site is null) || !PlanChecks.Fits(terminal, description, plan))
             {
                 return ExitCode.Unusable;
             }
@@ -125,7 +85,7 @@ internal static class DeployCommand
             }
 
             L1Client client = new(rpc);
-            if (arguments.GetValue(network) is { } meant
+            if (description["network"] is L1Network meant
                 && await CheckNetworkAsync(terminal, client, meant, cancellationToken)
                     .ConfigureAwait(false) is { } refused)
             {
@@ -133,31 +93,38 @@ internal static class DeployCommand
             }
 
             using HttpClient? http = named.Connect(terminal, arguments, arguments.GetValue(password));
+            Address[] others = [.. description.Accounts("validators")];
             if (http is null
-                || await named.ReadAsync(terminal, arguments, http, plan, cancellationToken).ConfigureAwait(false)
+                || await named.ReadAsync(terminal, arguments, http, plan, others, cancellationToken)
                     is not { } validators)
             {
                 return ExitCode.Unusable;
             }
 
             // A dry run needs no payer, but judges the one that the deployment would use.
-            bool isDry = arguments.GetValue(dryRun);
-            bool hasPayer = !isDry || arguments.GetValue(keystore) is not null
-                || !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(L1Options.PayerVariable));
-            IL1Signer? payer = hasPayer
-                ? KeyOptions.ReadPayer(
-                    terminal, arguments.GetValue(keystore), arguments.GetValue(password), L1Options.PayerVariable)
-                : null;
+            bool isDry = typed["dryRun"] is true || description["dryRun"] is true;
+            (FileInfo? payerKey, FileInfo? payerPassword) = (arguments.GetValue(keystore), arguments.GetValue(password));
+            if (payerKey is null && site is not null && UsesOwnPayer(site))
+            {
+                (payerKey, payerPassword) = (new(site.PayerKey), site.PasswordFile ?? payerPassword);
+            }
+
+            bool hasPayer = !isDry || payerKey is not null || HasPayerVariable;
+            IL1Signer? payer =
+                hasPayer ? KeyOptions.ReadPayer(terminal, payerKey, payerPassword, L1Options.PayerVariable) : null;
             if (hasPayer && payer is null)
             {
                 return ExitCode.Unusable;
             }
 
             bool isJson = arguments.GetValue(json);
-            Request request = new(plan, (ulong?)arguments.GetValue(chainId), arguments.GetRequiredValue(data))
+            DirectoryInfo folder = site is null ? arguments.GetRequiredValue(data) : new(site.Data);
+            Request request = new(plan, (ulong?)(long?)description["chainId"], folder)
             {
-                PasswordFile = arguments.GetValue(password),
-                Archive = blobs.AddressOf(arguments),
+                Site = site,
+                Asks = site is not null && !arguments.GetValue(yes),
+                PasswordFile = site?.PasswordFile ?? arguments.GetValue(password),
+                Archive = site?.Archive ?? (typed.Text("blobs") is [_, ..] blobs ? blobs : ArchiveOption.Inherited),
                 Payer = payer,
                 Validators = validators,
                 IsDry = isDry,
@@ -168,12 +135,7 @@ internal static class DeployCommand
                     ? DryRunAsync(terminal, request, client, isJson, cancellationToken)
                     : RunAsync(terminal, request, client, isJson, cancellationToken)).ConfigureAwait(false);
             }
-            catch (StorageException exception)
-            {
-                terminal.Fail($"{exception.File}: {exception.Rule}", exception.Remedy);
-                return ExitCode.Unusable;
-            }
-            catch (IOException unanswered)
+            catch (IOException unanswered) when (unanswered is not StorageException)
             {
                 return L1Options.Fail(terminal, new L1Failure.Unavailable(unanswered.Message));
             }
@@ -181,31 +143,8 @@ internal static class DeployCommand
         return command;
     }
 
-    private static bool Fits(Terminal terminal, RollupPlan plan, L1Network? network)
-    {
-        if (network is { } named && plan.L1Slot != RollupPlan.EthereumSlot)
-        {
-            terminal.Fail(
-                $"{named} has a block each {RollupPlan.EthereumSlot.TotalSeconds} s, "
-                + $"and --l1-block says {plan.L1Slot.TotalSeconds} s",
-                "leave out --l1-block, or --network");
-            return false;
-        }
-
-        // L1 is not known yet, and a period may fit only the defaults of a public one.
-        return plan.For((ulong)L1Network.Mainnet).Check().IsEmpty || IsSound(terminal, plan);
-    }
-
-    private static bool IsSound(Terminal terminal, RollupPlan plan)
-    {
-        if (plan.Check() is { IsEmpty: false } faults)
-        {
-            terminal.Fail($"these options are incompatible: {string.Join(' ', faults)}", "change --slot, --chunk, --l1-block, --profile, --committee, --epoch-slots or the option of that value");
-            return false;
-        }
-
-        return true;
-    }
+    /// <summary>Whether the key beside a plan pays. The variable comes first, as for every other command.</summary>
+    internal static bool UsesOwnPayer(Site site) => !HasPayerVariable && File.Exists(site.PayerKey);
 
     /// <summary>An exit code where L1 is not the named network.</summary>
     private static async Task<int?> CheckNetworkAsync(
@@ -268,7 +207,7 @@ internal static class DeployCommand
             .ConfigureAwait(false);
         List<OpenPoint> open = [.. PublicGate.Check(plan, deployer).Append(unfit).OfType<OpenPoint>()];
         open.ForEach(point => terminal.Fail(point.What, point.Remedy));
-        if (!IsSound(terminal, plan))
+        if (!PlanChecks.IsSound(terminal, plan))
         {
             return null;
         }
@@ -322,19 +261,72 @@ internal static class DeployCommand
     }
 
     private static async Task<int> DryRunAsync(
-        Terminal terminal, Request request, L1Client client, bool isJson, CancellationToken cancellationToken) =>
-        await FitAsync(terminal, request, client, cancellationToken).ConfigureAwait(false) is var (plan, _, _)
-            ? await DeployDryRun.RunAsync(terminal, client, plan, request.Data.FullName, isJson, cancellationToken)
-                .ConfigureAwait(false)
-            : ExitCode.Unusable;
+        Terminal terminal, Request request, L1Client client, bool isJson, CancellationToken cancellationToken)
+    {
+        if (await FitAsync(terminal, request, client, cancellationToken).ConfigureAwait(false)
+            is not var (plan, l1ChainId, _))
+        {
+            return ExitCode.Unusable;
+        }
+
+        if (request.Site is { } site && !isJson)
+        {
+            PlannedDeployment.Show(terminal, site, plan, l1ChainId, request.Payer?.Address);
+        }
+
+        int code = await DeployDryRun.RunAsync(terminal, client, plan, request.Data.FullName, isJson, cancellationToken)
+            .ConfigureAwait(false);
+        if (code == ExitCode.Right && !isJson)
+        {
+            terminal.Say("nothing was sent");
+        }
+
+        return code;
+    }
+
+    /// <summary>Shows a file's plan with its cost, and asks whether to pay it.</summary>
+    private static async Task<bool> ConfirmAsync(
+        Terminal terminal, Request request, L1Client client, RollupPlan plan, ulong l1ChainId, CancellationToken token)
+    {
+        PlannedDeployment.Show(terminal, request.Site!, plan, l1ChainId, request.Payer!.Address);
+        if (await DeployDryRun.RunAsync(terminal, client, plan, request.Data.FullName, false, token) != ExitCode.Right)
+        {
+            return false;
+        }
+
+        if (request.Asks && terminal.Ask("Deploy and pay? [y/N]")?.ToUpperInvariant() is not ("Y" or "YES"))
+        {
+            terminal.Fail("the deployment is not confirmed, so nothing was sent", "answer yes, or give --yes");
+            return false;
+        }
+
+        return true;
+    }
 
     private static async Task<int> RunAsync(
         Terminal terminal, Request request, L1Client client, bool isJson, CancellationToken cancellationToken)
     {
         DirectoryInfo data = request.Data;
         using DirectoryLock folder = DirectoryLock.Take(data.FullName);
+
+        // A command that was interrupted after the last transaction has not written the backup yet.
+        if (request.Site is not null && RollupDeployment.Load(data.FullName) is { } earlier)
+        {
+            terminal.Warn("this folder's rollup is deployed already; only cloud govern can change it");
+            return KeyOptions.TryReadPassword(terminal, request.PasswordFile, isNew: false, out string? known)
+                ? await FinishAsync(terminal, request, earlier, null, known, isJson, cancellationToken)
+                : ExitCode.Unusable;
+        }
+
         if (await FitAsync(terminal, request, client, cancellationToken).ConfigureAwait(false)
             is not var (plan, l1ChainId, password))
+        {
+            return ExitCode.Unusable;
+        }
+
+        Terminal forPeople = isJson ? terminal.WithoutOutput() : terminal;
+        if (request.Site is not null
+            && !await ConfirmAsync(forPeople, request, client, plan, l1ChainId, cancellationToken))
         {
             return ExitCode.Unusable;
         }
@@ -367,10 +359,31 @@ internal static class DeployCommand
         }
 
         RollupDeployment deployment = ((ProvisioningOutcome.Deployed)outcome).Deployment;
+        return await FinishAsync(terminal, request, deployment, keys, password, isJson, cancellationToken);
+    }
+
+    private static async Task<int> FinishAsync(
+        Terminal terminal,
+        Request request,
+        RollupDeployment deployment,
+        RollupKeys? keys,
+        string? password,
+        bool isJson,
+        CancellationToken cancellationToken)
+    {
+        (DirectoryInfo data, ulong l1ChainId) = (request.Data, deployment.L1ChainId);
+        ulong chainId = deployment.Genesis.Chain.ChainId;
+        keys ??= RollupKeys.Peek(Path.Combine(data.FullName, RollupKeys.FileName), password)
+            ?? throw new SettingException($"{data.FullName} has no keys", "restore its backup with cloud restore");
         ArchiveStore? archive = string.IsNullOrWhiteSpace(request.Archive) ? null : ArchiveStore.Open(request.Archive);
         if (archive is not null)
         {
             await ArchiveCheck.ClaimAsync(archive, deployment, data.FullName, cancellationToken).ConfigureAwait(false);
+        }
+
+        if (request.Site is not null)
+        {
+            PlannedDeployment.Complete(terminal, request.Site, deployment, password);
         }
 
         if (isJson)
@@ -378,7 +391,7 @@ internal static class DeployCommand
             terminal.Json(new
             {
                 l1ChainId,
-                chainId = plan.ChainId,
+                chainId,
                 rollup = deployment.Genesis.Rollup.ToString(),
                 portal = deployment.Portal?.ToString(),
                 verifier = deployment.Verifier.ToString(),
@@ -391,12 +404,24 @@ internal static class DeployCommand
                 keeper = keys.Keeper.Address.ToString(),
                 prover = keys.Prover.Address.ToString(),
                 dataFolder = data.FullName,
+                backup = request.Site?.Backup,
             });
         }
         else
         {
             terminal.Console.WriteLine($"rollup {deployment.Genesis.Rollup} is deployed on L1 chain {l1ChainId}; its keys and genesis are in {data.FullName}");
-            terminal.Console.WriteLine($"its chain id is {plan.ChainId}");
+            terminal.Console.WriteLine($"its chain id is {chainId}");
+            if (request.Site is { } site)
+            {
+                PlannedDeployment.SayNext(terminal, site);
+                return ExitCode.Right;
+            }
+
+            if (!RollupPlan.IsDevelopmentChain(l1ChainId))
+            {
+                terminal.Say("only that folder has its keys: run cloud backup now, and copy the file off this machine");
+            }
+
             string blobs =
                 archive is null || request.Archive == ArchiveOption.Inherited ? "" : $" --blobs {archive.Address}";
             terminal.Say($"run it with: {Launcher.Node} --l1 URL --data {data.FullName}{blobs}");
@@ -408,6 +433,11 @@ internal static class DeployCommand
     /// <summary>What was typed, before L1 is known. A chain id of null is left to that L1's default.</summary>
     private sealed record Request(RollupPlan Plan, ulong? ChainId, DirectoryInfo Data)
     {
+        /// <summary>The folder of <c>--config</c>; null without one.</summary>
+        public required Site? Site { get; init; }
+
+        public required bool Asks { get; init; }
+
         public required FileInfo? PasswordFile { get; init; }
 
         public required string? Archive { get; init; }

@@ -8,7 +8,7 @@ using Spectre.Console;
 
 namespace Cloud.Cli.Commands;
 
-/// <summary><c>cloud deploy --dry-run</c>: the steps of a deployment and their cost. It needs no key.</summary>
+/// <summary>The steps of a deployment and their cost. It needs no key.</summary>
 internal static class DeployDryRun
 {
     private const double WeiPerGwei = 1e9;
@@ -94,7 +94,6 @@ internal static class DeployDryRun
                 $"after one prover's veto or on a stalled chain, the council {council} can take all funds at once");
         }
 
-        terminal.Console.WriteLine("nothing was sent");
         return ExitCode.Right;
     }
 

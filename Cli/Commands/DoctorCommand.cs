@@ -4,16 +4,21 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using Cloud.Cli.CommandLine;
+using Cloud.Cli.Diagnosis;
 using Cloud.Cli.Funds;
+using Cloud.Cli.Sites;
+using Cloud.Deployment.Folders;
 using Cloud.Migrations;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Inputs;
+using Cloud.Protocol.Primitives;
 using Cloud.Replica.Recovery;
 using Cloud.Silo;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Rollups;
 using Cloud.Storage;
 using Microsoft.Extensions.Configuration;
-using Spectre.Console;
 
 namespace Cloud.Cli.Commands;
 
@@ -22,6 +27,9 @@ internal static class DoctorCommand
 {
     private const long LeastFree = 5L << 30;
     private const double MaxSkewSeconds = 0.5;
+
+    private static readonly TimeSpan LongestStart = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Poll = TimeSpan.FromSeconds(2);
 
     /// <summary>Makes the command.</summary>
     public static Command Create(Terminal terminal)
@@ -33,15 +41,91 @@ internal static class DoctorCommand
         {
             Description = "Read and check every store in the data folder of a stopped node. No gateway is asked",
         };
-        Command command = new("doctor", "Checks native libraries, disk, clock, gateway, L1 and publisher, and says what to fix. Exit code 0: no problem found; 1: something needs fixing.") { url, data, verify, json };
-        command.SetAction((arguments, cancellationToken) => arguments.GetValue(verify)
-            ? Task.FromResult(
-                Verify(terminal, arguments.GetRequiredValue(data), arguments.GetValue(json), cancellationToken))
-            : RunAsync(terminal, arguments.GetRequiredValue(url), arguments.GetRequiredValue(data), arguments.GetValue(json), cancellationToken));
+        Option<FileInfo?> config = new("--config")
+        {
+            Description = $"The plan, for its gateway and folders (default: {Site.DefaultPlan}, if it is beside a data folder)",
+        };
+        Option<bool> rehearse = new("--rehearse")
+        {
+            Description = $"Wait until all is well. Then deposit {Rehearsal.Deposited} ETH of the plan's payer, "
+                + $"withdraw {Rehearsal.Withdrawn} ETH through a proof, and rebuild the chain from the backup and the "
+                + "archive while the node runs. With the default periods that takes about three hours",
+        };
+        Command command = new(
+            "doctor",
+            "Checks native libraries, disk, clock, gateway, L1, publisher, provers and archive, and says what to fix. "
+            + "Exit code 0: no problem found; 1: something needs fixing.")
+        {
+            url, data, config, verify, rehearse, json,
+        };
+        command.SetAction(async (arguments, cancellationToken) =>
+        {
+            bool isJson = arguments.GetValue(json);
+            if (arguments.GetValue(verify))
+            {
+                return arguments.GetValue(rehearse)
+                    ? throw new SettingException("--verify and --rehearse exclude each other", "give one of them")
+                    : Verify(terminal, arguments.GetRequiredValue(data), isJson, cancellationToken);
+            }
+
+            FileInfo plan = arguments.GetValue(config) ?? new(Site.DefaultPlan);
+
+            // Other programs have files of that name too.
+            bool hasPlan = (plan.Exists && File.Exists(Path.Combine("data", RollupKeys.FileName)))
+                || arguments.GetValue(config) is not null || arguments.GetValue(rehearse);
+            Site? site = hasPlan ? Site.Read(terminal, plan) : null;
+            bool isNamed = arguments.GetResult(url) is { Implicit: false }
+                || Environment.GetEnvironmentVariable(CommonOptions.UrlVariable) is not null;
+            string gateway = site is null || isNamed ? arguments.GetRequiredValue(url) : site.LocalUrl;
+            using GatewayClient? client = hasPlan && site is null ? null : CommonOptions.Connect(terminal, gateway);
+            if (client is null)
+            {
+                return ExitCode.Unusable;
+            }
+
+            DirectoryInfo folder = site is null || arguments.GetResult(data) is { Implicit: false }
+                ? arguments.GetRequiredValue(data)
+                : new(site.Data);
+            Task<List<Finding>> ExamineAsync() => FindAsync(terminal, client, folder, site, cancellationToken);
+            Terminal progress = isJson ? terminal.WithoutOutput() : terminal;
+            List<Finding> findings = await (arguments.GetValue(rehearse)
+                ? RehearseAsync(progress, new(progress, site!, gateway), ExamineAsync, cancellationToken)
+                : ExamineAsync());
+            return Show(terminal, findings, isJson);
+        });
         return command;
     }
 
-    private static async Task<int> RunAsync(Terminal terminal, string url, DirectoryInfo data, bool isJson, CancellationToken cancellationToken)
+    /// <summary>Pays nothing before all is well, and gives services that have just started some time for that.</summary>
+    private static async Task<List<Finding>> RehearseAsync(
+        Terminal terminal, Rehearsal rehearsal, Func<Task<List<Finding>>> examine, CancellationToken token)
+    {
+        rehearsal.Prepare();
+        HashSet<string> awaited = [];
+        long begin = terminal.Time.GetTimestamp();
+        List<Finding> findings;
+        while ((findings = await examine()).Find(static one => one.Remedy is not null) is { } open)
+        {
+            if (terminal.Time.GetElapsedTime(begin) > LongestStart)
+            {
+                return findings;
+            }
+
+            if (awaited.Add(open.Name))
+            {
+                terminal.Say($"waiting up to {LongestStart.TotalMinutes} minutes for {open.Name}: {open.Said}");
+            }
+
+            await Task.Delay(Poll, terminal.Time, token);
+        }
+
+        List<Finding> steps = [];
+        await rehearsal.RunAsync(steps, token);
+        return [.. await examine(), .. steps];
+    }
+
+    private static async Task<List<Finding>> FindAsync(
+        Terminal terminal, GatewayClient client, DirectoryInfo data, Site? site, CancellationToken cancellationToken)
     {
         List<Finding> findings =
         [
@@ -55,17 +139,19 @@ internal static class DoctorCommand
             findings.Add(database);
         }
 
-        using (GatewayClient? client = CommonOptions.Connect(terminal, url))
+        if (site is not null && RollupDeployment.Load(site.Data) is { L1ChainId: var l1ChainId }
+            && PartyFolders.FindRisk(site, l1ChainId) is { } risk)
         {
-            if (client is null)
-            {
-                return ExitCode.Unusable;
-            }
-
-            await AskAsync(terminal, client, findings, cancellationToken).ConfigureAwait(false);
+            findings.Add(PartyFolders.IsRehearsal(l1ChainId)
+                ? new("keys", $"{risk}; that is accepted only on a test network", null) { IsWarning = true }
+                : new("keys", risk, PartyFolders.RiskRemedy));
         }
 
-        return Show(terminal, findings, isJson);
+        string unreachable = site is null
+            ? GatewayClient.UnreachableRemedy
+            : "start the services that cloud services writes, and read the node's log";
+        await AskAsync(terminal, client, findings, unreachable, cancellationToken).ConfigureAwait(false);
+        return findings;
     }
 
     private static int Verify(Terminal terminal, DirectoryInfo data, bool isJson, CancellationToken cancellationToken)
@@ -99,10 +185,16 @@ internal static class DoctorCommand
         {
             foreach (Finding finding in findings)
             {
-                terminal.Console.MarkupLineInterpolated($"{(finding.Remedy is null ? "ok  " : "FIX ")} {finding.Name,-12} {finding.Said}");
+                string verdict = finding switch
+                {
+                    { Remedy: not null } => "FIX",
+                    { IsWarning: true } => "WARN",
+                    _ => "ok",
+                };
+                terminal.Say($"{verdict,-4} {finding.Name,-14} {finding.Said}");
                 if (finding.Remedy is not null)
                 {
-                    terminal.Console.MarkupLineInterpolated($"                  {finding.Remedy}");
+                    terminal.Say($"{"",-19} {finding.Remedy}");
                 }
             }
         }
@@ -167,7 +259,7 @@ internal static class DoctorCommand
         }
     }
 
-    private static async Task AskAsync(Terminal terminal, GatewayClient client, List<Finding> findings, CancellationToken cancellationToken)
+    private static async Task AskAsync(Terminal terminal, GatewayClient client, List<Finding> findings, string unreachable, CancellationToken cancellationToken)
     {
         DateTimeOffset before = terminal.Time.GetUtcNow();
         (JsonElement? document, string? refusal) = await client.GetAsync("overview", cancellationToken).ConfigureAwait(false);
@@ -180,17 +272,20 @@ internal static class DoctorCommand
                 : await client.GetHealthReasonsAsync(cancellationToken).ConfigureAwait(false) is { } reasons
                     ? [new Finding("silo", "answers", null), .. reasons.EnumerateArray().Select(FindingOf)]
                 : await AskHostAsync(client, cancellationToken).ConfigureAwait(false);
-            findings.AddRange(found ?? [new Finding("gateway", refusal!, GatewayClient.UnreachableRemedy)]);
+            findings.AddRange(found ?? [new Finding("gateway", refusal!, unreachable)]);
             return;
         }
 
         findings.Add(new Finding("gateway", $"answers, version {overview.GetProperty("network").GetProperty("version").GetString()}", null));
         DateTimeOffset theirs = overview.GetProperty("now").GetDateTimeOffset();
         double skew = theirs < before ? (before - theirs).TotalSeconds : theirs > after ? (theirs - after).TotalSeconds : 0;
-        findings.Add(new Finding(
-            "clock",
-            string.Create(CultureInfo.InvariantCulture, $"the gateway's clock differs from this machine's by {skew:F1} s"),
-            skew > MaxSkewSeconds ? "synchronise both with NTP; a chain with a local L1 has its own clock, which pauses while the node is stopped" : null));
+        JsonElement network = overview.GetProperty("network");
+        string differs = FormattableString.Invariant($"the gateway's clock differs from this machine's by {skew:F1} s");
+
+        // The node of a development chain keeps that chain's time, which stands still while the node is stopped.
+        findings.Add(RollupPlan.IsDevelopmentChain(network.GetProperty("l1ChainId").GetUInt64())
+            ? new Finding("clock", $"{differs}; a development chain has its own time", null)
+            : new Finding("clock", differs, skew > MaxSkewSeconds ? "synchronise both with NTP" : null));
         foreach (JsonElement check in overview.GetProperty("health").GetProperty("checks").EnumerateArray())
         {
             if (check.TryGetProperty("remedy", out JsonElement remedy))
@@ -217,12 +312,25 @@ internal static class DoctorCommand
             findings.AddRange(news);
         }
 
+        // Older contracts have no roster, and a new process has not read it yet.
+        (JsonElement? proving, string? unread) = await client.GetAsync("proving", cancellationToken);
+        if (proving?.Field("roster") is { ValueKind: JsonValueKind.Array } roster && roster.GetArrayLength() > 0)
+        {
+            TimeSpan slot = TimeSpan.FromMilliseconds(network.GetProperty("timing").GetProperty("slotMs").GetInt64());
+            findings.AddRange(ProverFindings.Of(proving.Value, theirs, slot));
+        }
+        else if (client.LastStatus != HttpStatusCode.NotFound)
+        {
+            findings.Add(new Finding("provers", unread ?? "they are not read from L1 yet", "ask again in a minute"));
+        }
+
         foreach (JsonElement publisher in overview.GetProperty("publishers").EnumerateArray())
         {
             string address = publisher.GetProperty("address").GetString()!;
             JsonElement runway = publisher.GetProperty("runwayCheckpoints");
             bool isLow = runway.ValueKind == JsonValueKind.Number && runway.GetDouble() < 100;
-            findings.Add(new Finding("balance", $"publisher {address} has {publisher.GetProperty("balance").GetString()} wei", isLow ? $"send ETH to {address}: it lasts for {runway} checkpoints" : null));
+            string balance = publisher.Text("balance") is { } wei ? EtherAmount.Text(UInt256.Parse(wei)) : "an unknown balance";
+            findings.Add(new Finding("balance", $"publisher {address} has {balance}", isLow ? $"send ETH to {address}: it lasts for {runway} checkpoints" : null));
         }
     }
 
@@ -254,6 +362,4 @@ internal static class DoctorCommand
         reason.GetProperty("check").GetString()!,
         reason.GetProperty("reason").GetString()!,
         reason.TryGetProperty("remedy", out JsonElement remedy) ? remedy.GetString() : "see the node's log");
-
-    private sealed record Finding(string Name, string Said, string? Remedy);
 }

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Cloud.Cli.CommandLine;
 using Cloud.Deployment.Provisioning;
 using Cloud.L1.Keys;
 using Cloud.Protocol.Batches;
@@ -15,13 +14,6 @@ internal sealed class NamedValidatorOptions
 {
     private readonly SignerOptions _signer = new();
 
-    private readonly Option<Address[]> _validators = new("--validator")
-    {
-        Description = "A first validator whose key another operator or --signer holds; can be repeated. The data "
-            + "folder gets keys for the rest of --committee",
-        CustomParser = OptionValues.Accounts,
-    };
-
     private readonly Option<Signature[]> _consents = new("--consent")
     {
         Description = "What cloud validator consent has printed for another operator's validator; can be repeated",
@@ -30,7 +22,6 @@ internal sealed class NamedValidatorOptions
 
     public void AddTo(Command command)
     {
-        command.Add(_validators);
         command.Add(_consents);
         _signer.Url.Description = "URL of a Web3Signer that holds some keys of --validator";
         _signer.AddTo(command);
@@ -43,13 +34,13 @@ internal sealed class NamedValidatorOptions
 
     /// <summary>The signer's validators, and then those of other operators; null after an error was reported.</summary>
     public async Task<IL1Signer[]?> ReadAsync(
-        Terminal terminal, ParseResult arguments, HttpClient http, RollupPlan plan, CancellationToken token)
+        Terminal terminal, ParseResult arguments, HttpClient http, RollupPlan plan, Address[] named,
+        CancellationToken token)
     {
-        Address[] named = arguments.GetValue(_validators) ?? [];
-        if (named.Length > plan.CommitteeSize || named.Distinct().Count() < named.Length || named.Contains(default))
+        if (named.Length > plan.CommitteeSize || named.Distinct().Count() < named.Length)
         {
             terminal.Fail(
-                $"--validator takes at most {plan.CommitteeSize} different addresses, none of them zero",
+                $"--validator takes at most {plan.CommitteeSize} different addresses",
                 "correct them, or raise --committee");
             return null;
         }

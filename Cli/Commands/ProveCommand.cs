@@ -25,6 +25,13 @@ internal static class ProveCommand
             Description = "Folder that all provers share for their signatures (default: they approve on L1)",
         };
         ArchiveOption blobs = new("The rollup's archive, for blobs that L1 has pruned");
+        Option<IReadOnlyList<Uri>?> gateways = new("--gateway")
+        {
+            Description = "Gateways, separated by commas, that get a signed report in each slot, so that cloud doctor "
+                + "knows that this prover runs (default: none)",
+            Arity = ArgumentArity.ExactlyOne,
+            CustomParser = OptionValues.HttpServers,
+        };
         ProverKeyOptions key = new();
         Option<string> payerVariable = new("--payer-env")
         {
@@ -41,6 +48,7 @@ internal static class ProveCommand
             VetoCommand.CreateVeto(terminal),
             VetoCommand.CreateLift(terminal),
         };
+        command.Add(gateways);
         key.AddTo(command);
         command.Validators.Add(result =>
         {
@@ -69,6 +77,7 @@ internal static class ProveCommand
             Data = arguments.GetRequiredValue(data),
             Shares = arguments.GetValue(shares),
             Blobs = blobs.AddressOf(arguments),
+            Gateways = arguments.GetValue(gateways) ?? [],
             PayerVariable = arguments.GetValue(payerVariable),
             Until = arguments.GetValue(until),
         };

@@ -5,7 +5,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Commands;
 
-/// <summary>The options that name a standby and a council, for a deployment and for an upgrade.</summary>
+/// <summary>The options that name a standby and a council, for an upgrade.</summary>
 internal sealed class RemedyOptions
 {
     private readonly Option<Address[]> _provers = new("--standby-provers")

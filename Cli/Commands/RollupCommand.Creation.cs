@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Cloud.Cli.CommandLine;
-using Cloud.Deployment.Plans;
+using Cloud.Cli.Sites;
+using Cloud.Deployment.Descriptions;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 
@@ -22,80 +22,31 @@ internal static partial class RollupCommand
 
     private static Command CreateRollup(Terminal terminal)
     {
-        Argument<string> name = Name();
+        Argument<string?> name = new("name")
+        {
+            Description = "The rollup's name (default: that of --config)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        Option<FileInfo?> config = new("--config") { Description = "A plan of cloud init. Options replace its values" };
         Option<string> url = CommonOptions.Url();
         Option<bool> json = CommonOptions.Json();
-        Option<ulong?> chainId = new("--chain-id")
-        {
-            Description = "Chain id of the L2 (default: a free one)",
-            CustomParser = OptionValues.Quantity,
-        };
-        Option<int?> committee = new("--committee")
-        {
-            Description = "Members of the committee, 1 to 128 (default: the host's)",
-            CustomParser = result => OptionValues.Number(result, PlanRanges.Committee),
-        };
-        Option<string?> slot = new("--slot") { Description = "Duration of a slot, such as 36s (default: the host's)" };
-        Option<string?> chunk = new("--chunk") { Description = "Duration of an L2 block (default: the host's)" };
-        Option<string?> delay = new("--withdrawal-delay")
-        {
-            Description = "Time from a withdrawal's proof on L1 to its payment (default: 60m)",
-        };
-        Option<FileInfo?> alloc = new("--alloc")
-        {
-            Description = "JSON file with the accounts of block 0, like alloc in geth's genesis file",
-        };
-        Option<bool> noPredeploys = new("--no-predeploys")
-        {
-            Description = "Leave Multicall3, WETH, Permit2 and the other predeploys out of block 0",
-        };
-        Option<Address?> owner = new("--owner")
-        {
-            Description = "Schedules changes, gets the tips, and alone can exit the first validators for their stakes",
-            CustomParser = OptionValues.Receiver,
-        };
-        Option<string?> budget = new("--budget")
-        {
-            Description = "Most ETH that the host pays for stakes, gas and the rollup's keys (default: 10)",
-        };
-        Option<bool> dryRun = new("--dry-run")
-        {
-            Description = "Check the plan, print the cost, and create nothing",
-        };
-        const string Description = "Has the host deploy, fund and start a new rollup. Prints its URLs and first key.";
-        Command create = new("create", Description)
-        {
-            name, chainId, committee, slot, chunk, delay, alloc, noPredeploys, owner, budget, dryRun, url, json,
-        };
-        ForwardedOptions forwarded = new(terminal, create);
+        const string Description = "Has the host deploy, fund and start a new rollup. Prints its URLs and first key. "
+            + "The host's own options replace the defaults.";
+        Command create = new("create", Description) { name, config, url, json };
+        DescriptionOptions options = new(create, FieldUse.Create);
         create.SetAction((arguments, token) => With(terminal, arguments.GetRequiredValue(url), async client =>
         {
-            JsonElement? accounts = null;
-            if (arguments.GetValue(alloc) is { } file && (accounts = ReadAlloc(terminal, file)) is null)
+            RollupDescription? written = arguments.GetValue(config) is { } file
+                ? Site.Read(terminal, file)?.Description
+                : RollupDescription.Empty;
+            if (written is null || options.Read(terminal, arguments, written) is not { } wanted)
             {
                 return ExitCode.Unusable;
             }
 
-            string rollup = arguments.GetRequiredValue(name);
-            JsonNode body = JsonSerializer.SerializeToNode(new
-            {
-                name = rollup,
-                chainId = arguments.GetValue(chainId),
-                committee = arguments.GetValue(committee),
-                slot = arguments.GetValue(slot),
-                chunk = arguments.GetValue(chunk),
-                withdrawalDelay = arguments.GetValue(delay),
-                alloc = accounts,
-                predeploys = !arguments.GetValue(noPredeploys),
-                owner = arguments.GetValue(owner)?.ToString(),
-                budgetEther = arguments.GetValue(budget),
-            })!;
-            forwarded.AddTo(body, arguments);
-            if (arguments.GetValue(dryRun))
-            {
-                body["dryRun"] = true;
-            }
-
+            string rollup = arguments.GetValue(name) ?? wanted.Text("name")
+                ?? throw new SettingException("the rollup has no name", "give one after create; see --help");
+            JsonObject body = wanted.With("name", rollup).ForHost().ToJson();
             byte[] request = JsonSerializer.SerializeToUtf8Bytes(body);
             client.Patience = FailureTimeout;
             (byte[]? accepted, string? refusal) =
@@ -109,7 +60,7 @@ internal static partial class RollupCommand
             }
 
             bool isJson = arguments.GetValue(json);
-            if (arguments.GetValue(dryRun))
+            if (wanted["dryRun"] is true)
             {
                 return ShowQuote(terminal, JsonElement.Parse(accepted), isJson);
             }
@@ -154,20 +105,6 @@ internal static partial class RollupCommand
             return answer is null ? Fail(terminal, refusal!) : ExitCode.Right;
         }));
         return cancel;
-    }
-
-    private static JsonElement? ReadAlloc(Terminal terminal, FileInfo file)
-    {
-        const string Expected = """name a JSON file such as {"0x...": {"balance": "1000000000000000000"}}""";
-        try
-        {
-            return terminal.ReadText(file, Expected) is { } text ? JsonElement.Parse(text) : null;
-        }
-        catch (JsonException exception)
-        {
-            terminal.Fail($"{file.FullName} is not JSON: {exception.Message}", Expected);
-            return null;
-        }
     }
 
     /// <summary>Prints each step until the rollup runs; null where it does not, and then that was said.</summary>

@@ -156,6 +156,7 @@ internal static class ProverProcess
         Prover prover = new(follower, key, shares, sender, options, account);
         ProverReport report = new(terminal, key.Address, deployed.Verifier);
         ForkWarnings forks = new(terminal, new GovernanceWatch(client, rollup, genesis.Chain), genesis.Timing.L1Slot);
+        using GatewayReports reports = new(terminal, settings.Gateways, key, genesis);
         VetoHorizon? horizon = account is null ? null : new(follower, account.Reader);
         Standstill standstill = Standstill.OfChain(time, deployed.Clock);
         (int? code, bool rests) = (ExitCode.Right, false);
@@ -196,6 +197,7 @@ internal static class ProverProcess
                 }
 
                 report.Write(prover, step);
+                await reports.StepAsync(follower, token).ConfigureAwait(false);
                 rests = step.Events.IsEmpty || follower.IsRevoked || step.Problem is not null || Waits(step);
                 int? end = FindEnd(settings.Until, follower, step, terminal);
                 code = end ?? code;

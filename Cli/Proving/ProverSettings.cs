@@ -22,6 +22,9 @@ internal sealed record ProverSettings
 
     public string? Blobs { get; init; }
 
+    /// <summary>Those that are told that this prover runs.</summary>
+    public IReadOnlyList<Uri> Gateways { get; init; } = [];
+
     public string? PayerVariable { get; init; }
 
     public ulong Until { get; init; }

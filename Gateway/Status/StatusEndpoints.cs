@@ -300,7 +300,10 @@ internal sealed class StatusEndpoints(
         services.GetService<ProvingMonitor>() is not { } monitor
             ? Problems.NotFound("This rollup's contracts have no challenge periods and no vetoes.")
             : monitor.Present is { } status ? ProvingDocument.Of(
-                status, services.GetRequiredService<ProverRoster>(), services.GetRequiredService<ReportBook>())
+                status,
+                services.GetRequiredService<ProverRoster>(),
+                services.GetRequiredService<ReportBook>(),
+                monitor.Key)
             : Problems.NotReady("L1 is not read yet.");
 
     private object LatePublicationAnswer(HttpContext context) => FindLatePublicationAsync(services.GetService<ILatePublications>(), context.RequestAborted);

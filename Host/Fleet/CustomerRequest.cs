@@ -20,8 +20,6 @@ internal abstract record CustomerRequest
     /// <summary>What dashboard and wallets call the chain.</summary>
     public string? Title { get; init; }
 
-    public string? LongestRest { get; init; }
-
     public long? PerDay { get; init; }
 
     public long? PerMonth { get; init; }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cloud.Deployment.Descriptions;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 
@@ -11,11 +12,11 @@ internal sealed partial class FleetFront
     private static readonly TimeSpan CreationPoll = TimeSpan.FromMilliseconds(100);
 
     private Task<IResult> CreateAsync(HttpRequest request, bool? wait) =>
-        WithBodyAsync<CreationRequest>(request, async body =>
+        WithBodyAsync(request, ReadCreationAsync, async body =>
         {
             CancellationToken aborted = request.HttpContext.RequestAborted;
             FleetChange change = RefuseOwnName(body?.Name, request)
-                ?? await _fleet.CreateAsync(body ?? new(), aborted).ConfigureAwait(false);
+                ?? await _fleet.CreateAsync(body!, aborted).ConfigureAwait(false);
             return await AnswerAsync(change, request, wait, aborted).ConfigureAwait(false);
         });
 
@@ -36,19 +37,33 @@ internal sealed partial class FleetFront
             return change is FleetChange.Done ? await ReadAsync(name, request).ConfigureAwait(false) : ResultOf(change);
         });
 
-    private async Task<IResult> WithBodyAsync<T>(HttpRequest request, Func<T?, Task<IResult>> answer)
+    private static async ValueTask<CreationRequest?> ReadCreationAsync(Stream body, CancellationToken aborted)
+    {
+        using StreamReader text = new(body, leaveOpen: true);
+        return new(DescriptionReader.Read(await text.ReadToEndAsync(aborted).ConfigureAwait(false)));
+    }
+
+    private Task<IResult> WithBodyAsync<T>(HttpRequest request, Func<T?, Task<IResult>> answer) => WithBodyAsync(
+        request, static (body, token) => JsonSerializer.DeserializeAsync<T>(body, CreationRequest.Json, token), answer);
+
+    private async Task<IResult> WithBodyAsync<T>(
+        HttpRequest request, Func<Stream, CancellationToken, ValueTask<T?>> read, Func<T?, Task<IResult>> answer)
     {
         CancellationToken aborted = request.HttpContext.RequestAborted;
         T? body;
         try
         {
             LimitBody(request, MaxCreationBody);
-            body = await JsonSerializer.DeserializeAsync<T>(request.Body, CreationRequest.Json, aborted)
-                .ConfigureAwait(false);
+            body = await read(request.Body, aborted).ConfigureAwait(false);
         }
         catch (BadHttpRequestException error) when (error.StatusCode == StatusCodes.Status413PayloadTooLarge)
         {
             return ResultOf(new FleetChange.Invalid("body", $"The body has more than {MaxCreationBody} bytes."));
+        }
+        catch (DescriptionException broken)
+        {
+            string line = broken.Line > 1 ? $"Line {broken.Line}: " : "";
+            return ResultOf(new FleetChange.Invalid(broken.Field, line + broken.Message));
         }
         catch (JsonException error)
         {

@@ -9,6 +9,8 @@ internal sealed record GuestRequest : CustomerRequest
     /// <summary>Its contract. Without it the peers would choose who gets the stake.</summary>
     public string? Rollup { get; init; }
 
+    public string? LongestRest { get; init; }
+
     public string? Withdrawer { get; init; }
 
     public string? FeeRecipient { get; init; }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Globalization;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
@@ -18,13 +17,6 @@ internal sealed class RequestFields
         "name",
         $"{RollupName.Quote(name)} cannot be a rollup's name. {RollupName.Rule} "
             + "It is none of the gateway's paths, such as rpc.");
-
-    internal int? Number(string field, int? number, (int Least, int Most) range)
-    {
-        (int least, int most) = range;
-        Rule(!(number < least || number > most), field, $"{field} is a number from {least} to {most}.");
-        return number;
-    }
 
     internal UInt256? Ether(string field, decimal? ether)
     {
@@ -51,17 +43,5 @@ internal sealed class RequestFields
         Rule(!TypedAddress.HasWrongChecksum(text), field, $"{field} is {TypedAddress.WrongChecksum}.");
         Rule(text is null || isAddress, field, $"{field} is an address: 0x and 40 hex digits, not all zero.");
         return text is null ? (Address?)null : address;
-    }
-
-    internal ImmutableArray<Address>? Accounts(string field, IReadOnlyList<string?>? texts) =>
-        texts?.Select((text, i) => Account($"{field}[{i}]", text ?? "")!.Value).ToImmutableArray();
-
-    internal T? Choice<T>(string field, string? text)
-        where T : struct, Enum
-    {
-        string[] names = Enum.GetNames<T>();
-        bool isKnown = names.Contains(text, StringComparer.OrdinalIgnoreCase);
-        Rule(text is null || isKnown, field, $"{field} is one of {string.Join(", ", names).ToLowerInvariant()}.");
-        return isKnown ? Enum.Parse<T>(text!, ignoreCase: true) : null;
     }
 }

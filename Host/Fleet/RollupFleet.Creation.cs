@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Descriptions;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Provisioning;
@@ -46,7 +47,12 @@ internal sealed partial class RollupFleet
         {
             ulong l1ChainId = await new L1Check(FreshL1).ChainIdAsync(token).ConfigureAwait(false);
             RollupPlan defaults = _options.Rollup.Plan.For(l1ChainId) with { ChainId = DrawChainId() };
-            request = request with { LongestRest = request.LongestRest ?? UsualRest };
+            request = new(request.Description.WithDefault("longestRest", UsualRest));
+            if (request.Description["network"] is L1Network network && (ulong)network != l1ChainId)
+            {
+                return new FleetChange.Invalid("network", $"This host is on L1 chain {l1ChainId}, not on {network}.");
+            }
+
             if (!request.TryPlan(defaults, out RollupPlan? plan, out FleetChange.Invalid? fault))
             {
                 return fault;
@@ -77,6 +83,10 @@ internal sealed partial class RollupFleet
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             return new FleetChange.Unavailable($"Nothing was created or paid: {exception.Message}");
+        }
+        catch (DescriptionException broken)
+        {
+            return new FleetChange.Invalid(broken.Field, broken.Message);
         }
         catch (RollupStartException exception)
         {

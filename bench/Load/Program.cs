@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cloud.Bench;
 using Cloud.Cli.CommandLine;
+using Cloud.Host;
 using Cloud.Legacy;
 using Cloud.Load;
 using Cloud.Load.Age;

@@ -14,12 +14,12 @@ internal static class Loopback
     /// <summary>The URL of a port on which nobody listens now.</summary>
     internal static string FreeAddress() => $"http://127.0.0.1:{SiloPorts.FindFree()}";
 
-    /// <summary>A silent server for HTTP and WebSockets. It takes a free port when it is started.</summary>
-    internal static WebApplication CreateServer()
+    /// <summary>A silent server for HTTP and WebSockets. By default it takes a free port at its start.</summary>
+    internal static WebApplication CreateServer(int port = 0)
     {
         WebApplicationBuilder builder = WebHosts.CreateBuilder();
         builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port));
         WebApplication server = builder.Build();
         server.UseWebSockets();
         return server;

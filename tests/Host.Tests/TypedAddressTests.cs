@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Cloud.Deployment.Descriptions;
 using Cloud.Host.Fleet;
 using Cloud.Silo;
 using Cloud.Silo.Rollups;
@@ -16,15 +16,12 @@ public sealed class TypedAddressTests
     [InlineData("\"alloc\":{\"ADDRESS\":{\"balance\":\"1\"}}")]
     public void A_creation_with_a_wrong_checksum_is_rejected(string field)
     {
-        Assert.Null(FaultOf(Right));
-        Assert.Contains("checksum (EIP-55) is wrong", $"{FaultOf(Mistyped)}", StringComparison.Ordinal);
+        Assert.True(new CreationRequest(Read(Right)).TryPlan(new RollupPlan(), out _, out _));
+        string fault = Assert.Throws<DescriptionException>(() => Read(Mistyped)).Message;
+        Assert.Contains("checksum (EIP-55) is wrong", fault, StringComparison.Ordinal);
 
-        FleetChange.Invalid? FaultOf(string address)
-        {
-            string body = $"{{\"name\":\"bakery\",{field.Replace("ADDRESS", address, StringComparison.Ordinal)}}}";
-            CreationRequest request = JsonSerializer.Deserialize<CreationRequest>(body, CreationRequest.Json)!;
-            return request.TryPlan(new RollupPlan(), out _, out FleetChange.Invalid? fault) ? null : fault;
-        }
+        RollupDescription Read(string address) => DescriptionReader.Read(
+            $"{{\"name\":\"bakery\",{field.Replace("ADDRESS", address, StringComparison.Ordinal)}}}");
     }
 
     [Fact]

@@ -13,7 +13,7 @@ public sealed partial class GuideTests : IDisposable
     /// <summary>In the order in which their examples depend on each other.</summary>
     private static readonly string[] Guides =
     [
-        "docs/build/first-transaction.md", "docs/operate/deploy.md", "docs/operate/monitoring.md",
+        "docs/build/first-transaction.md", "docs/operate/plan.md", "docs/operate/monitoring.md",
         "docs/operate/access.md", "docs/operate/keys.md", "docs/operate/upgrade.md", "docs/operate/backup.md",
     ];
 
@@ -62,7 +62,7 @@ public sealed partial class GuideTests : IDisposable
                 examples++;
                 if (block.Groups["language"].Value == "console")
                 {
-                    await RunInstallationAsync(cloud, variables, root, block.Groups["text"].Value);
+                    await RunInstallationAsync(cloud, variables, block.Groups["text"].Value);
                     continue;
                 }
 
@@ -74,47 +74,31 @@ public sealed partial class GuideTests : IDisposable
             }
         }
 
-        Assert.True(examples >= 15, $"Only {examples} examples were found.");
+        Assert.True(examples >= 14, $"Only {examples} examples were found.");
     }
 
-    /// <summary>Commands that make an installation and keep it: a folder and a port of their own, on the chain's L1, and a process that stays is interrupted once it runs.</summary>
-    private async Task RunInstallationAsync(PreconfCloud cloud, Dictionary<string, string> variables, string root, string text)
+    /// <summary>Commands that need an installation: a folder of their own, on the chain's L1.</summary>
+    private async Task RunInstallationAsync(PreconfCloud cloud, Dictionary<string, string> variables, string text)
     {
-        if (!variables.ContainsKey("PAYER"))
+        if (!variables.ContainsKey("DATA"))
         {
-            string payer = Path.GetFileNameWithoutExtension(Directory.GetFiles(Path.Combine(_folder, "keystores")).Single());
-            string address = payer.StartsWith("0x", StringComparison.Ordinal) ? payer : "0x" + payer;
-            await cloud.L1!.GiveAsync(Protocol.Primitives.Address.Parse(address), Protocol.Primitives.UInt256.Parse("100000000000000000000"), _limit.Token);
-            await File.WriteAllTextAsync(Path.Combine(_folder, "run.sh"), $"#!/bin/bash\nexec '{root}/run.sh' --no-build \"$@\"\n", _limit.Token);
-            if (!OperatingSystem.IsWindows())
-            {
-                File.SetUnixFileMode(Path.Combine(_folder, "run.sh"), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-            }
-
-            foreach ((string name, string value) in ((string, string)[])
-            [
-                ("PAYER", payer), ("BLOBS", Path.Combine(_folder, "archive")),
-                ("DATA", Path.Combine(_folder, "installation")), ("COMMITTEE", "4"), ("L1_BLOCK", "1s"), ("SLOT", "12s"), ("CHUNK", "2s"),
-                ("PRECONF_L1_BEACON", variables["PRECONF_L1"]), ("LISTEN", "http://127.0.0.1:0"),
-            ])
-            {
-                variables[name] = value;
-            }
-
-            foreach ((int index, string prover) in ((string[])["FIRST", "SECOND", "THIRD", "FOURTH", "FIFTH", "OWNER"]).Index())
-            {
-                variables[prover] = "0x" + new string((char)('1' + index), 40);
-            }
+            // The deployment guide has a test of its own, on a public L1. The others need only its folder.
+            (variables["DATA"], variables["PRECONF_L1_BEACON"]) = ("data", variables["PRECONF_L1"]);
+            await RunLinesAsync(variables, $"./cloud init --owner 0x{new string('6', 40)} --blobs archive --l1-block 1s --slot 12s --chunk 2s");
+            string payer = await File.ReadAllTextAsync(Path.Combine(_folder, "payer/key.json"), _limit.Token);
+            await cloud.L1!.GiveAsync(Cloud.L1.Keys.KeystoreFile.AddressOf(payer)!.Value, Protocol.Primitives.UInt256.Parse("100000000000000000000"), _limit.Token);
+            await RunLinesAsync(variables, "./cloud deploy --config plan.json --yes");
         }
 
+        await RunLinesAsync(variables, text);
+    }
+
+    private async Task RunLinesAsync(Dictionary<string, string> variables, string text)
+    {
         foreach (string line in text.Replace("\\\n", "", StringComparison.Ordinal).Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
-            // Interrupted when it says that it runs; it must end well by that.
-            string command = line.StartsWith("./run.sh", StringComparison.Ordinal)
-                ? $"exec 3< <(exec env --default-signal=INT {line} 2>&1); pid=$!\nwhile read -r said <&3; do echo \"$said\"; case $said in 'Stop with Ctrl-C'*) break ;; esac; done\nkill -INT $pid\ncat <&3\nwait $pid"
-                : line;
             string file = Path.Combine(_folder, "installation.sh");
-            await File.WriteAllTextAsync(file, $"set -eu\n{command}\n", _limit.Token);
+            await File.WriteAllTextAsync(file, $"set -eu\n{line}\n", _limit.Token);
             (int code, string said) = await RunAsync(variables, "bash", file);
             Assert.True(code == 0, $"'{line}' ended with {code}:\n{said}");
         }

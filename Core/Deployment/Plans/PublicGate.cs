@@ -21,7 +21,8 @@ internal static class PublicGate
     private const string ScheduleStandby = "cloud govern schedule standby --prover ... --second-prover ...";
 
     /// <summary>Ethereum, Sepolia, Hoodi, and the L2 of development.</summary>
-    private static readonly ulong[] KnownChainIds = [1, 11_155_111, 560_048, new RollupPlan().ChainId];
+    private static readonly ulong[] KnownChainIds =
+        [.. Enum.GetValues<L1Network>().Select(static network => (ulong)network), new RollupPlan().ChainId];
 
     /// <summary>A chain id for a plan that names none. It fits 31 bits, as some tools need.</summary>
     internal static ulong DrawChainId() => (ulong)RandomNumberGenerator.GetInt32(LeastDrawnChainId, int.MaxValue);

@@ -171,6 +171,9 @@ public sealed record RollupPlan
     /// <summary>The prover key of the data folder; zero while that is not made yet.</summary>
     internal Address OwnProver { get; init; }
 
+    /// <summary>Wei that each prover of <see cref="Safeguards"/> gets on L1, the standby's too.</summary>
+    internal UInt256 NamedProverFunds { get; init; }
+
     internal bool DoesNodeProve => Safeguards.Provers.IsEmpty
         || Safeguards.Provers.Contains(OwnProver) || Safeguards.StandbyProvers.Contains(OwnProver);
 

@@ -41,6 +41,7 @@ internal abstract record DeploymentStep(string Name, UInt256 Value = default)
             .. plan.Deposits.IsEmpty ? [] : (DeploymentStep[])[new FundDeposits(deposited)],
             .. plan.Deposits.Select((deposit, index) => new Deposit(index, deposit.To, deposit.Value)),
             .. plan.Contract.HasRemedies ? (DeploymentStep[])[new Publish()] : [],
+            .. FundingProvers(plan),
             .. plan.PayerSeats is { } seats ? (DeploymentStep[])[new LimitSeats(seats)] : [],
             new Draw(),
         ];
@@ -57,6 +58,13 @@ internal abstract record DeploymentStep(string Name, UInt256 Value = default)
         }
         while (from < places);
     }
+
+    /// <summary>They come late, while the deployment would otherwise wait for genesis.</summary>
+    private static IEnumerable<Fund> FundingProvers(RollupPlan plan) => plan.NamedProverFunds.IsZero
+        ? []
+        : plan.Safeguards.ProversWith(default).Provers.Union(plan.Safeguards.Standby.Provers)
+            .Where(static prover => !prover.IsZero)
+            .Select(prover => new Fund($"funding the prover {prover}", plan.NamedProverFunds, _ => prover));
 
     internal sealed record Fund(string Name, UInt256 Value, Func<RollupKeys, Address> Receiver)
         : DeploymentStep(Name, Value);

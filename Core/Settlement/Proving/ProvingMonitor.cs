@@ -20,6 +20,9 @@ public sealed class ProvingMonitor(ProofReader reader, Address? key)
     /// <summary>Whether the key is one of the provers; null before L1 was read.</summary>
     public bool? IsRegistered => _present is { } status ? key is { } own && status.Terms.MayEndorse(own) : null;
 
+    /// <summary>The prover key of this process; null if it has none.</summary>
+    public Address? Key => key;
+
     /// <summary>Whether the key is one of the standby provers.</summary>
     internal bool IsInStandby => key is { } own && _present?.Terms.IsInStandby(own) == true;
 

@@ -39,6 +39,14 @@ internal sealed record SignedReport(
     /// <summary>What it was read from, so that it can be passed on.</summary>
     internal (string Text, Bytes Signature) Source { get; init; }
 
+    /// <summary>The report of a prover that agrees up to its block, as its key signs it.</summary>
+    internal string AgreementText() => JsonSerializer.Serialize(
+        new Body($"{Rollup}", Implementation, L1Block, Sequence, Verified, $"{VerifiedHash}", null), Json);
+
+    /// <summary>What is signed for a text, by EIP-191.</summary>
+    internal static byte[] MessageOf(string text) =>
+        Encoding.UTF8.GetBytes($"\u0019Ethereum Signed Message:\n{Encoding.UTF8.GetByteCount(text)}{text}");
+
     /// <summary>Reads a report, and recovers its signer by EIP-191.</summary>
     internal static bool TryRead(
         string text,
@@ -54,7 +62,7 @@ internal sealed record SignedReport(
             return false;
         }
 
-        Hash256 digest = Keccak256.Hash(Encoding.UTF8.GetBytes($"\u0019Ethereum Signed Message:\n{length}{text}"));
+        Hash256 digest = Keccak256.Hash(MessageOf(text));
         if (Signature.Decode(signature, out Signature decoded) != SignatureFault.None
             || !Secp256k1.TryRecover(digest, decoded, out Address signer))
         {

@@ -17,9 +17,10 @@ internal sealed record ProvingDocument(
     ulong? EndedAt,
     StandbyProvers? Standby,
     int SecondThreshold,
-    ImmutableArray<ProvingDocument.Member> Roster)
+    ImmutableArray<ProvingDocument.Member> Roster,
+    Address? OwnKey)
 {
-    public static ProvingDocument Of(ProvingStatus status, ProverRoster roster, ReportBook reports) => new(
+    public static ProvingDocument Of(ProvingStatus status, ProverRoster roster, ReportBook book, Address? own) => new(
         status.L1Block,
         status.Terms.Verifier,
         status.Terms.Provers,
@@ -33,7 +34,8 @@ internal sealed record ProvingDocument(
         status.EndedAt,
         status.Terms.Standby,
         status.Terms.Set.SecondThreshold,
-        [.. roster.All.Select(prover => MemberOf(prover, reports.Find(prover.Address)))]);
+        [.. roster.All.Select(prover => MemberOf(prover, book.Find(prover.Address)))],
+        own);
 
     private static Member MemberOf(ProverStanding prover, SignedReport? report) => new(
         prover.Address,

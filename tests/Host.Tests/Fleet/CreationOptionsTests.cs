@@ -1,28 +1,37 @@
-using System.CommandLine;
 using System.Text.Json;
-using Cloud.Cli;
-using Cloud.Cli.Commands;
+using Cloud.Deployment.Descriptions;
 using Cloud.Deployment.Validators;
 using Cloud.Host.Fleet;
 using Cloud.L1.Contracts;
+using Cloud.Silo.Rollups;
 using Cloud.Testing;
-using Spectre.Console;
 
 namespace Cloud.Host.Tests.Fleet;
 
 public sealed class CreationOptionsTests
 {
     [Fact]
-    public void Every_option_of_a_deployment_is_a_documented_field_of_a_creation()
+    public void Every_field_of_a_plan_is_a_documented_field_of_a_creation()
     {
-        Terminal terminal = new(AnsiConsole.Console, TextWriter.Null, TextWriter.Null, TimeProvider.System);
-        ForwardedOptions options = new(terminal, new Command("create") { new Option<bool>("--json") });
-        string[] fields = [.. typeof(CreationRequest).GetProperties()
-            .Select(one => JsonNamingPolicy.CamelCase.ConvertName(one.Name))];
-        Assert.Empty(options.All.Select(ForwardedOptions.FieldOf).Except(fields));
-
         string api = File.ReadAllText(Path.Combine(Harness.Checkout.Root, "Host/Fleet/fleet.openapi.json"));
-        Assert.All(fields, field => Assert.Contains($"\"{field}\": {{", api, StringComparison.Ordinal));
+        Assert.All(RollupFields.All, field => Assert.Contains($"\"{field.Name}\": {{", api, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_stored_request_with_nulls_and_numbers_as_text_opens_and_is_stored_again()
+    {
+        const string Stored = """
+            {"order":1,"keyFundsWei":"5","feeCapWei":"7","request":{"name":"bakery","chainId":801,"committee":1,
+            "slot":"6000ms","chunk":"2000ms","alloc":null,"predeploys":true,"provers":null,"stake":"0.50","dryRun":null,
+            "title":null,"longestRest":"01:00:00","perDay":9,"budgetEther":2.5}}
+            """;
+        CreationRecord read = JsonSerializer.Deserialize<CreationRecord>(Stored, CreationRequest.Json)!;
+        string again = JsonSerializer.Serialize(read, CreationRequest.Json);
+        CreationRequest request = JsonSerializer.Deserialize<CreationRecord>(again, CreationRequest.Json)!.Request;
+
+        Assert.True(request.TryPlan(new RollupPlan(), out RollupPlan? plan, out _));
+        Assert.Equal((801UL, 6.0, 1.0), (plan.ChainId, plan.Slot.TotalSeconds, plan.LongestRest!.Value.TotalHours));
+        Assert.Equal(("500000000000000000", 9, 2.5m), ($"{plan.Safeguards.Stake}", request.PerDay, request.BudgetEther));
     }
 
     /// <summary>A letter is a validator's withdrawer, and the first ones have their keys here.</summary>

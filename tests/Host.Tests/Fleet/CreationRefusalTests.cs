@@ -48,16 +48,20 @@ public sealed class CreationRefusalTests : IAsyncLifetime
             ("", 400, "malformed"),
             ("{", 400, "malformed"),
             ("[]", 400, "malformed"),
-            ("null", 400, "cannot be a rollup's name"),
+            ("null", 400, "malformed"),
+            ("{}", 400, "cannot be a rollup's name"),
             ("""{"name":"a"}""" + new string(' ', 1 << 20), 400, "more than 1048576 bytes"),
-            ("""{"name":"a","name":"b"}""", 400, "malformed at $.name"),
-            ("""{"name":"a","budget":5}""", 400, "malformed at $.budget"),
-            ("""{"name":"a","chainId":-1}""", 400, "malformed at $.chainId"),
+            ("""{"name":"a","name":"b"}""", 400, "name is given twice"),
+            ("""{"name":"a","budget":5}""", 400, "Did you mean budgetEther?"),
+            ("""{"name":"a","chainId":-1}""", 400, "chainId is a number"),
             ("""{"name":"a\n"}""", 400, "a%0A cannot be a rollup's name"),
             ("""{"name":"../a"}""", 400, "cannot be a rollup's name"),
             ("""{"name":"rpc"}""", 400, "cannot be a rollup's name"),
             (With("\"chainId\":0"), 400, "chainId is a number from 1"),
             (With($"\"chainId\":{AnvilProcess.ChainId}"), 409, "is taken by L1"),
+            (With("\"network\":\"sepolia\""), 400, "not on Sepolia"),
+            (With($"\"validators\":[\"{user}\"]"), 400, "Leave validators out"),
+            (With("\n\"stake\":8 ETH"), 400, "Line 2: "),
             (With("\"committee\":129"), 400, "committee is a number"),
             (With("\"slot\":\"soon\""), 400, "slot is a duration"),
             (With("\"slot\":\"1500ms\""), 400, "do not fit together"),
@@ -67,7 +71,7 @@ public sealed class CreationRefusalTests : IAsyncLifetime
             (With("\"provers\":[null]"), 400, "provers[0] is an address"),
             (With("\"threshold\":2"), 400, "The threshold is 2"),
             (With($"\"council\":\"{LocalL1.Rich.Address}\""), 400, "is the owner"),
-            (With("\"ingest\":\"1\""), 400, "ingest is one of leader, certified"),
+            (With("\"ingest\":\"1\""), 400, "ingest is leader or certified"),
             (With("\"stake\":3"), 400, "12 ETH are stakes"),
             (With("\"title\":\"a\\u202e\""), 400, "title has 1 to 64"),
             (With("\"longestRest\":\"2d\""), 400, "from 0 to a day"),
@@ -117,6 +121,19 @@ public sealed class CreationRefusalTests : IAsyncLifetime
         string[] deploy = ["deploy", "--l1", $"{_l1.Address}"];
         Assert.Contains("totalWei", await HostApi.CloudAsync([.. deploy, .. quoted]), StringComparison.Ordinal);
         Assert.Contains("neededWei", await HostApi.CloudAsync([.. create, .. quoted]), StringComparison.Ordinal);
+
+        // A plan's file is the request, for the command and for the route.
+        string file = Path.Combine(_folder, "plan.json");
+        string plan = $$"""
+            { "$schema": "./plan.schema.json", "name": "bakery", "dryRun": true, "blobs": "s3://own", // ignored
+              "provers": ["{{keys[3]}}"], "proverFunds": 0.5, "committee": 1, }
+            """;
+        await File.WriteAllTextAsync(file, plan, _token);
+        using HostApi api = new(_fleet.Address);
+        string typed = await HostApi.CloudAsync(["rollup", "create", "--config", file, "--url", create[^1], "--json"]);
+        Assert.Equal(
+            JsonElement.Parse(typed).GetProperty("neededWei").GetString(),
+            (await api.BeginAsync(plan)).Body.GetProperty("neededWei").GetString());
         Assert.Equal(0UL, await NonceAsync(BlockTag.Pending));
         Assert.Empty(Directory.GetDirectories(_folder));
     }

@@ -1,4 +1,4 @@
-namespace Cloud.Cli.Commands;
+namespace Cloud.Deployment.Plans;
 
 /// <summary>Ethereum's public networks, by their chain ids. All of them have a block each 12 s.</summary>
 internal enum L1Network

@@ -1,4 +1,4 @@
-namespace Cloud.Cli.Proving;
+namespace Cloud.Cli;
 
 /// <summary>A setting with which the process cannot start.</summary>
 /// <param name="message">What is wrong.</param>

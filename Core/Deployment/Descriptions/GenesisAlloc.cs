@@ -1,0 +1,42 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using Cloud.Bridge.Withdrawals;
+using Cloud.Deployment.Genesis;
+using Cloud.Protocol.Inputs;
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Deployment.Descriptions;
+
+/// <summary>The accounts that a user wants in block 0, as in geth's genesis file.</summary>
+internal static class GenesisAlloc
+{
+    private static readonly string[] AccountFields = ["balance", "nonce", "code", "storage"];
+
+    /// <summary>2^128 wei: no sum of balances and deposits can then overflow.</summary>
+    private static readonly UInt256 MaxBalance = UInt256.Parse("340282366920938463463374607431768211456");
+
+    /// <exception cref="FormatException">They break a rule.</exception>
+    /// <exception cref="InvalidOperationException">A string is no Unicode.</exception>
+    internal static ImmutableArray<GenesisAccount> Read(JsonElement alloc)
+    {
+        ImmutableArray<GenesisAccount> accounts = GenesisFile.ReadAccounts(alloc);
+        Address[] system = [Withdrawal.MessagePasser, .. GenesisBlock.SystemAccounts.Select(one => one.Address)];
+        string[] broken =
+        [
+            .. from account in alloc.EnumerateObject()
+            from field in account.Value.EnumerateObject()
+            where !AccountFields.Contains(field.Name)
+            select $"alloc has no field {field.Name}; an account has {string.Join(", ", AccountFields)}.",
+            .. from account in alloc.EnumerateObject()
+            where TypedAddress.HasWrongChecksum(account.Name)
+            select $"{account.Name} in alloc is {TypedAddress.WrongChecksum}.",
+            .. from account in accounts
+            where system.Contains(account.Address)
+            select $"alloc cannot replace the system contract {account.Address}.",
+            .. from account in accounts
+            where account.Balance > MaxBalance
+            select $"alloc gives {account.Address} more than 2^128 wei.",
+        ];
+        return broken is [var first, ..] ? throw new FormatException(first) : accounts;
+    }
+}
