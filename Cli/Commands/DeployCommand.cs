@@ -203,8 +203,9 @@ internal static class DeployCommand
             new(plan.OwnProver, [.. others.OfType<IL1Signer>().Select(static key => key.Address)]),
             await GuardingParties.IsKeyAsync(client, l1ChainId, plan.Safeguards.Council, cancellationToken)
                 .ConfigureAwait(false));
-        OpenPoint? unfit = await ArchiveCheck.FindFaultAsync(request.Archive, folder, l1ChainId, cancellationToken)
-            .ConfigureAwait(false);
+        OpenPoint? unfit = await (request.IsDry
+            ? ArchiveCheck.FindFaultWithoutTraceAsync(request.Archive, folder, l1ChainId, cancellationToken)
+            : ArchiveCheck.FindFaultAsync(request.Archive, folder, l1ChainId, cancellationToken));
         List<OpenPoint> open = [.. PublicGate.Check(plan, deployer).Append(unfit).OfType<OpenPoint>()];
         open.ForEach(point => terminal.Fail(point.What, point.Remedy));
         if (!PlanChecks.IsSound(terminal, plan))

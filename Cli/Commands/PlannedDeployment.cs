@@ -60,8 +60,8 @@ internal static class PlannedDeployment
             ("blocks", $"one each {Time(plan.Chunk.TotalSeconds)}, with a target of "
                 + Invariant($"{plan.Capacity.MegagasPerSecond} Mgas/s")),
             ("proofs", $"one each {Time(plan.Slot.TotalSeconds * plan.EpochSlots)}"),
-            ("withdrawals", $"paid {Time(terms.WithdrawalDelay)} after their proof if all provers sign, and otherwise "
-                + $"after {Time(terms.ChallengePeriod)}"),
+            ("withdrawals", $"paid {Time(terms.WithdrawalDelay)} after their proof if all provers sign, up to a "
+                + $"tenth of all ETH in a day; otherwise after {Time(terms.ChallengePeriod)}"),
         ];
         terminal.Say(Invariant($"{site.Name}, with the chain id {plan.ChainId}, on L1 chain {l1ChainId}"));
         foreach ((string name, string? value) in lines.Where(static line => line.Value is not null))

@@ -16,9 +16,10 @@ namespace Cloud.Cli.Commands;
 /// <param name="url">The gateway.</param>
 internal sealed class Rehearsal(Terminal terminal, Site site, string url)
 {
-    // The difference pays for the withdrawal's gas on the L2, also at the highest floor of the base fee.
+    // The difference pays for the withdrawal's gas on the L2, also at the highest floor of the base fee. And a portal
+    // pays only a tenth of its ETH in a day before the whole challenge period is over.
     public const string Deposited = "0.05";
-    public const string Withdrawn = "0.01";
+    public const string Withdrawn = "0.001";
 
     private static readonly TimeSpan DepositLimit = TimeSpan.FromHours(1);
 

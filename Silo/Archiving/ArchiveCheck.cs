@@ -10,6 +10,8 @@ namespace Cloud.Silo.Archiving;
 /// <summary>Finds out whether a store can be an archive, before anything is paid or signed.</summary>
 internal static class ArchiveCheck
 {
+    private const string Probes = "probes";
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
 
@@ -35,6 +37,34 @@ internal static class ArchiveCheck
         }
     }
 
+    /// <summary>The same for a dry run: it removes the folders that the check has made in a file system.</summary>
+    internal static async Task<OpenPoint?> FindFaultWithoutTraceAsync(
+        string? address, string dataFolder, ulong l1ChainId, CancellationToken token)
+    {
+        List<DirectoryInfo> made = [];
+        DirectoryInfo? folder = string.IsNullOrWhiteSpace(address) || address.Contains("://", StringComparison.Ordinal)
+            ? null
+            : new(Path.Combine(address, Probes));
+        for (; folder is { Exists: false }; folder = folder.Parent)
+        {
+            made.Add(folder);
+        }
+
+        OpenPoint? fault = await FindFaultAsync(address, dataFolder, l1ChainId, token).ConfigureAwait(false);
+        try
+        {
+            // Only the innermost one has a file, its lock. Another process may have begun to use the others.
+            made.Where(static one => Directory.Exists(one.FullName)).ToList()
+                .ForEach(one => one.Delete(recursive: one == made[0]));
+        }
+        catch (IOException)
+        {
+            // That folder stays.
+        }
+
+        return fault;
+    }
+
     /// <summary>Writes, replaces, lists and deletes a file of a blob's size.</summary>
     /// <param name="store">The store.</param>
     /// <param name="dataFolder">The folder that it must outlive, which need not exist yet.</param>
@@ -54,7 +84,7 @@ internal static class ArchiveCheck
                 throw Unfit(store, "is on the data folder's file system, so that one lost disk would take both");
             }
 
-            string name = $"probes/{Guid.NewGuid():N}";
+            string name = $"{Probes}/{Guid.NewGuid():N}";
 
             // A short write comes first: a server that refuses a long one may hang up before its answer is read.
             await store.WriteAsync(name, [0], token).ConfigureAwait(false);
@@ -64,7 +94,7 @@ internal static class ArchiveCheck
                 && !await store.ReplaceAsync(name, [1], version: null, token).ConfigureAwait(false)
                 && await store.ReplaceAsync(name, [2], first, token).ConfigureAwait(false)
                 && !await store.ReplaceAsync(name, [3], first, token).ConfigureAwait(false);
-            _ = await store.ListAsync("probes", token).ConfigureAwait(false);
+            _ = await store.ListAsync(Probes, token).ConfigureAwait(false);
             await store.DeleteAsync(name, token).ConfigureAwait(false);
             if (!isConditional)
             {

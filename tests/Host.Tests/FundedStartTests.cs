@@ -31,7 +31,13 @@ public sealed class FundedStartTests : IDisposable
 
         string account = $"{TestAccount.Of(0).Address}";
         string balance = $"{await api.CallAsync("rpc", null, "eth_getBalance", account, "latest")}";
+
+        // The chain has its own clock, and the node is its only prover.
+        string doctor = "";
+        await HostApi.UntilAsync(async () => (doctor = (await Harness.Launch.Cloud("doctor", "--url", $"{host.Address}")
+            .RunAsync(TestContext.Current.CancellationToken)).Output).Contains(" of 1 run", StringComparison.Ordinal));
         host.KillNow();
+        Assert.Matches("(?s)ok +clock .*ok +provers +1 of 1 run", doctor);
         Assert.Contains("0x21e19e0c9bab2400000", balance, StringComparison.Ordinal);
     }
 }

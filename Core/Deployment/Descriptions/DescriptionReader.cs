@@ -34,7 +34,8 @@ internal sealed class DescriptionReader
         });
         try
         {
-            if (!reader.Read() || reader.TokenType != JsonTokenType.StartObject)
+            if (_json.AsSpan().Trim(" \t\n"u8).IsEmpty || !reader.Read()
+                || reader.TokenType != JsonTokenType.StartObject)
             {
                 throw At(reader.TokenStartIndex, "body", "The JSON is malformed: a plan is one object, in { and }.");
             }

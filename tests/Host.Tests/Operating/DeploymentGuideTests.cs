@@ -84,6 +84,7 @@ public sealed class DeploymentGuideTests : IAsyncLifetime
         string[] files = Directory.GetFileSystemEntries(_machine.Folder, "*", SearchOption.AllDirectories);
         Assert.Contains("transactions cost", await _machine.RunAsync($"{deploy} --dry-run"), StringComparison.Ordinal);
         Assert.Equal(files, Directory.GetFileSystemEntries(_machine.Folder, "*", SearchOption.AllDirectories));
+        Assert.Empty(Directory.GetFileSystemEntries(_archive.Address));
         string unasked = await _machine.RunAsync(deploy.Replace("--yes", "", StringComparison.Ordinal), 2);
         Assert.Contains("not confirmed", unasked, StringComparison.Ordinal);
         Assert.Equal(0UL, await _safe.SentAsync(TestAccount.Of(0)));

@@ -81,7 +81,9 @@ internal sealed partial class OperatorsMachine : IDisposable
     /// <summary>The containers that Compose would start, with this machine's programs for those of images.</summary>
     internal async Task<Dictionary<string, Launch>> ReadContainersAsync()
     {
-        string config = await RunAsync("docker-compose --file services/compose.yaml config --format json");
+        // Compose itself fails in a working folder with a percent sign.
+        string config =
+            await RunAsync("cd / && docker-compose --file \"$OLDPWD/services/compose.yaml\" config --format json");
 
         // Compose prints a dollar sign as a file must have it.
         JsonElement file = JsonElement.Parse(config.Replace("$$", "$", StringComparison.Ordinal));
