@@ -2,11 +2,15 @@ using Azure.Core;
 using Azure.Data.Tables;
 using Azure.Identity;
 using Azure.Storage.Blobs;
+using Azure.Storage.Blobs.Models;
 using Cloud.Consensus.Cluster;
+using Cloud.Grains.State;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Logs;
 using Cloud.Silo.States;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Orleans.Serialization;
 using Orleans.Storage;
 
@@ -28,18 +32,33 @@ internal static class AzureProviders
         });
         silo.Services.AddSingleton<ILogStore>(new AzureLogStore(blobs));
         silo.Services.AddSingleton(new AzureLedgerTable(tables));
-        return silo.AddClusterState(StatesOf)
+        return silo.AddClusterState(MarkedStatesOf)
             .AddAzureBlobGrainStorageAsDefault(storage => storage.BlobServiceClient = blobs);
     }
 
-    private static AzureLedgers StatesOf(IServiceProvider services)
+    internal static AzureLedgers StatesOf(IServiceProvider services) => new(
+        services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage),
+        services.GetRequiredService<AzureLedgerTable>(),
+        new OrleansGrainStorageSerializer(services.GetRequiredService<Serializer>()));
+
+    /// <summary>The keys of the grains that have a slashing-protection record in Orleans' own provider.</summary>
+    internal static async Task<List<string>> ListLedgersAsync(IServiceProvider services, CancellationToken token)
+    {
+        const string Prefix = $"{GrainStates.Ledger}-validator/";
+        AzureBlobStorageOptions storage = services.GetRequiredService<IOptionsMonitor<AzureBlobStorageOptions>>()
+            .Get(SiloBuilderExtensions.ClusterStorage);
+        return await storage.BlobServiceClient!.GetBlobContainerClient(storage.ContainerName)
+            .GetBlobsAsync(BlobTraits.None, BlobStates.None, Prefix, token)
+            .Select(static blob => blob.Name[Prefix.Length..^".json".Length]).ToListAsync(token).ConfigureAwait(false);
+    }
+
+    private static MarkedLedgers MarkedStatesOf(IServiceProvider services)
     {
         ClusterGuard? guard = services.GetService<ClusterGuard>();
-        return new AzureLedgers(
+        return new MarkedLedgers(
+            StatesOf(services),
             services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage),
-            services.GetRequiredService<AzureLedgerTable>(),
-            new OrleansGrainStorageSerializer(services.GetRequiredService<Serializer>()),
-            what => guard?.VerifyAsync(new ClusterGuard.Loss(what, guard.Now)) ?? Task.CompletedTask);
+            what => guard?.NoteLossAsync(what) ?? Task.CompletedTask);
     }
 
     /// <summary>Clients of an account: by the process's managed identity where its URL is given, such as https://NAME.blob.core.windows.net; by the keys in a connection string, as Azurite has one.</summary>

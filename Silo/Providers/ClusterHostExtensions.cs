@@ -1,5 +1,8 @@
 using Cloud.Consensus.Settings;
+using Cloud.Deployment.Folders;
 using Cloud.Duties;
+using Cloud.Migrations;
+using Cloud.Migrations.Clusters;
 using Cloud.Silo.Archiving;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Roles;
@@ -12,7 +15,7 @@ using Orleans.Storage;
 namespace Cloud.Silo.Providers;
 
 /// <summary>What a process in a cluster needs beside its silo.</summary>
-public static class ClusterHostExtensions
+public static partial class ClusterHostExtensions
 {
     /// <summary>Watches the store that the cluster shares, for health and log, and keeps it small.</summary>
     /// <param name="builder">The host.</param>
@@ -71,7 +74,28 @@ public static class ClusterHostExtensions
         TakeLease = services.GetService<NodeArchive>() is { Lease: not null } archive
             ? (marks, token) => archive.OpenAsync(marks, options.DataFolder, token)
             : null,
+        Migrate = token => MigrateAsync(services, options, token),
     };
+
+    private static Task MigrateAsync(IServiceProvider services, SiloOptions options, CancellationToken token)
+    {
+        bool isAzure = options.GrainStorage == GrainStorageKind.Azure;
+        RollupDeployment deployment = services.GetRequiredService<RollupDeployment>();
+        ClusterStates states = new(
+            deployment.Genesis.Rollup,
+            deployment.Contract,
+            services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage),
+            isAzure ? AzureProviders.StatesOf(services) : null,
+            ending => isAzure
+                ? AzureProviders.ListLedgersAsync(services, ending)
+                : PostgreSqlProviders.ListLedgersAsync(services, options, ending),
+            services.GetRequiredService<ClusterGuard>().NoteLossAsync);
+        ILogger logger = services.GetRequiredService<ILogger<ClusterPulse>>();
+        return ClusterMigration.RunAsync(states, line => LogMigration(logger, line), token);
+    }
+
+    [LoggerMessage(2, LogLevel.Information, "{Line}")]
+    private static partial void LogMigration(ILogger logger, string line);
 
     /// <summary>A fault counts only if a new connection has it too: one late answer takes no gateway away.</summary>
     private static async Task<StoreFault?> CheckAsync(IServiceProvider services)

@@ -1,6 +1,10 @@
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
+using Cloud.L1.Contracts;
+using Cloud.Migrations;
+using Cloud.Migrations.Clusters;
+using Cloud.Protocol.Primitives;
 using Cloud.Silo;
 using Cloud.Silo.Providers;
 using Cloud.Silo.Tenants;
@@ -9,6 +13,7 @@ using Cloud.Testing.BlobStores;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Storage;
+using static Cloud.Silo.Providers.SiloBuilderExtensions;
 
 namespace Cloud.Host.Tests.Clustering;
 
@@ -27,13 +32,28 @@ public sealed class AzureClusterTests
         using IHost two = await StartAsync(connection, token);
         Assert.Equal(2, (await one.Services.GetRequiredService<IGrainFactory>().GetGrain<IManagementGrain>(0).GetHosts(onlyActive: true, token)).Count);
 
-        GrainId grain = GrainId.Create("validator", "one");
+        GrainId grain = GrainId.Create("validator", GrainKeys.Of(default(Address), Address.Parse($"0x{1:x40}")));
         GrainState<LedgerState> written = new(new LedgerState { Watermarks = [1, 2, 3, 4, 5, 6] });
         await StorageOf(one).WriteStateAsync(GrainStates.Ledger, grain, written);
         GrainState<LedgerState> read = new();
         await StorageOf(two).ReadStateAsync(GrainStates.Ledger, grain, read);
         Assert.Equal(written.State!.Watermarks, read.State!.Watermarks);
         await Assert.ThrowsAsync<InconsistentStateException>(() => StorageOf(two).WriteStateAsync(GrainStates.Ledger, grain, new GrainState<LedgerState>(new LedgerState())));
+
+        // An earlier release has left a record in a blob.
+        IGrainStorage provider = one.Services.GetRequiredKeyedService<IGrainStorage>(ClusterStorage);
+        GrainId key = GrainId.Create("validator", GrainKeys.Of(default(Address), default(Address)));
+        await provider.WriteStateAsync(GrainStates.Ledger, key, new GrainState<LedgerState>(written.State));
+        ClusterStates states = new(
+            default,
+            ContractVersions.Newest,
+            provider,
+            AzureProviders.StatesOf(one.Services),
+            ending => AzureProviders.ListLedgersAsync(one.Services, ending),
+            static what => throw new InvalidOperationException(what));
+        await ClusterMigration.RunAsync(states, static _ => { }, token);
+        await StorageOf(two).ReadStateAsync(GrainStates.Ledger, key, read);
+        Assert.Equal(written.State.Watermarks, read.State.Watermarks);
 
         // The tenants' state is read again by a silo that has never had it in memory.
         await TenantsOf(one).ExecuteAsync(new BookL1Cost("0x01", DateTimeOffset.UnixEpoch, 7), token);
