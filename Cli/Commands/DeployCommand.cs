@@ -311,7 +311,8 @@ internal static class DeployCommand
         using DirectoryLock folder = DirectoryLock.Take(data.FullName);
 
         // A command that was interrupted after the last transaction has not written the backup yet.
-        if (request.Site is not null && RollupDeployment.Load(data.FullName) is { } earlier)
+        if (request.Site is not null && RollupDeployment.Load(data.FullName) is { } earlier
+            && earlier.Genesis.Chain.ChainId == (request.ChainId ?? earlier.Genesis.Chain.ChainId))
         {
             terminal.Warn("this folder's rollup is deployed already; only cloud govern can change it");
             return KeyOptions.TryReadPassword(terminal, request.PasswordFile, isNew: false, out string? known)

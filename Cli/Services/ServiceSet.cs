@@ -132,20 +132,26 @@ internal sealed record ServiceSet(string Name, string Folder)
     private void AddProxy(string domain, long port)
     {
         string folder = Path.Combine(Folder, "proxy");
-        string bind = new Uri($"https://{domain}").IsLoopback ? "\n\tbind 127.0.0.1" : "";
-        Files[Path.Combine(folder, "Caddyfile")] = Invariant($$"""
+        string bind = domain.Split(':')[0] == "localhost" ? "\n    bind 127.0.0.1" : "";
+        string caddyfile = Invariant($$"""
             {
-            {{'\t'}}admin off
-            {{'\t'}}auto_https disable_redirects
-            {{'\t'}}skip_install_trust
+                admin off
+                auto_https disable_redirects
+                skip_install_trust
+                servers {
+                    protocols h1 h2
+                }
             }
 
             {{domain}} {{{bind}}
-            {{'\t'}}respond /metrics* 404
-            {{'\t'}}reverse_proxy 127.0.0.1:{{port}}
+                respond /metrics* 404
+                reverse_proxy 127.0.0.1:{{port}}
             }
 
             """);
+
+        // Caddy warns of any other indentation than tabs.
+        Files[Path.Combine(folder, "Caddyfile")] = caddyfile.Replace("    ", "\t", StringComparison.Ordinal);
         Services.Add(new("proxy", ServiceProgram.Proxy, folder, ["run", "--config", "Caddyfile"])
         {
             Variables = new() { ["XDG_CONFIG_HOME"] = folder, ["XDG_DATA_HOME"] = folder },

@@ -1,10 +1,15 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Cloud.Cli;
+using Cloud.Cli.Diagnosis;
+using Cloud.Cli.Sites;
+using Cloud.Deployment.Descriptions;
 using Cloud.Harness;
 using Cloud.Host.Tests.Fleet;
 using Cloud.Silo;
 using Cloud.Testing;
 using Cloud.Tests;
+using Spectre.Console;
 
 namespace Cloud.Host.Tests.Operating;
 
@@ -57,6 +62,7 @@ public sealed class DeploymentGuideTests : IAsyncLifetime
         await DoctorSaysAsync("FIX .*archive");
         _archive.SetAway(false);
         await _machine.StopAsync();
+        await FailToRestoreFromAnEmptyArchiveAsync();
 
         await _machine.RunAsync("cloud services systemd");
         Dictionary<string, Launch> units = await _machine.ReadUnitsAsync("demo");
@@ -94,6 +100,19 @@ public sealed class DeploymentGuideTests : IAsyncLifetime
         ulong sent = await _safe.SentAsync(TestAccount.Of(0));
         await _machine.RunAsync($"rm backup.tar.gz && {deploy}");
         Assert.Equal(sent, await _safe.SentAsync(TestAccount.Of(0)));
+    }
+
+    /// <summary>L1 still has the blobs, and the rehearsal must not take them from there.</summary>
+    private async Task FailToRestoreFromAnEmptyArchiveAsync()
+    {
+        Site site = new(
+            Path.Combine(_machine.Folder, Site.DefaultPlan), RollupDescription.Empty.With("blobs", _safe.Archive));
+        Terminal terminal = new(AnsiConsole.Console, TextWriter.Null, TextWriter.Null, TimeProvider.System);
+        string password = (await File.ReadAllTextAsync(site.Password, _token)).Trim();
+        SettingException failure = await Assert.ThrowsAsync<SettingException>(
+            () => new RestoreRehearsal(terminal, site, password, _safe.L1.Client).RunAsync(1, _token));
+        Assert.Contains("stops after block 0", failure.Message, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetDirectories(_machine.Folder, "restore-*"));
     }
 
     /// <summary>Runs some processes until L1 has a proof of a checkpoint that they have built.</summary>

@@ -57,8 +57,8 @@ public sealed class ProxyAndAlertTests : IDisposable
         await _machine.RunAsync("cd ../away/standby-second-prover-1 && cloud services systemd "
             + "&& systemd-analyze verify services/*.service");
 
-        Array.ForEach(["proxy", "prometheus", "alertmanager"], name => _machine.Start(units[name]));
-        await AskProxyAsync(secure);
+        Array.ForEach(["prometheus", "alertmanager"], name => _machine.Start(units[name]));
+        await AskProxyAsync(_machine.Start(units["proxy"]), secure);
         string delivered = await alert.Task.WaitAsync(TimeSpan.FromMinutes(5), _token);
         Assert.Contains("ProofDisputed", delivered, StringComparison.Ordinal);
         await _machine.StopAsync();
@@ -104,12 +104,16 @@ public sealed class ProxyAndAlertTests : IDisposable
         new RollupDeployment(1, 1, default, any, any, 30, default, genesis).Save(data);
     }
 
-    private async Task AskProxyAsync(int port)
+    private async Task AskProxyAsync(RunningProgram proxy, int port)
     {
         // For localhost, Caddy is its own authority.
         string root = Path.Combine(_machine.Services, "proxy/caddy/pki/authorities/local/root.crt");
         string[] curl = ["--silent", "--ipv4", "--noproxy", "*", "--cacert", root, "--write-out", " %{http_code}"];
-        await HostApi.UntilAsync(async () => await GetAsync("rpc") == "127.0.0.1 200", TimeSpan.FromSeconds(0.5));
+        await HostApi.UntilAsync(
+            async () => proxy.HasEnded || (await GetAsync("rpc")).EndsWith("200", StringComparison.Ordinal),
+            TimeSpan.FromSeconds(0.5));
+        Assert.False(proxy.HasEnded, proxy.Errors);
+        Assert.Equal("127.0.0.1 200", await GetAsync("rpc"));
         Assert.Equal(" 404", await GetAsync("metrics"));
 
         async Task<string> GetAsync(string path) => (await new Launch(
