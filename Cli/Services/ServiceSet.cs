@@ -23,8 +23,8 @@ internal sealed record ServiceSet(string Name, string Folder)
     /// <summary>The configuration of those services, by each file's full path.</summary>
     public Dictionary<string, string> Files { get; } = [];
 
-    /// <summary>Folders with keys. A service sees none of them but its own.</summary>
-    public string[] KeyFolders { get; private init; } = [];
+    /// <summary>Files and folders with keys. A service sees none of them but its own.</summary>
+    public string[] Secrets { get; private init; } = [];
 
     /// <summary>The operator's machine: the node, the provers whose keys are here, the proxy and the alerts.</summary>
     /// <param name="site">The operator's folder.</param>
@@ -36,7 +36,11 @@ internal sealed record ServiceSet(string Name, string Folder)
         Party[] here = [.. parties.Where(static party => party.HasKey)];
         ServiceSet set = new(site.Name, site.In(FolderName))
         {
-            KeyFolders = [site.Data, Path.GetDirectoryName(site.PayerKey)!, .. here.Select(static one => one.Folder)],
+            Secrets =
+            [
+                site.Data, site.Password, site.Backup, site.Settings, Path.GetDirectoryName(site.PayerKey)!,
+                .. here.Select(static one => one.Folder),
+            ],
         };
         set.AddNode(site, l1);
         set.Services.AddRange(here.Select(party => ProverOf(party with { Gateway = site.LocalUrl }) with
@@ -84,7 +88,7 @@ internal sealed record ServiceSet(string Name, string Folder)
     private void AddNode(Site site, Dictionary<string, string> l1)
     {
         // The node's settings are the operator's to change, so they are written once.
-        string settings = site.In("settings.json");
+        string settings = site.Settings;
         if (!File.Exists(settings))
         {
             Files[settings] = Yaml(new { Gateway = new { Keys = new { OperatorKey = Site.NewSecret() } } });

@@ -33,7 +33,10 @@ internal sealed class SystemdUnits : Supervisor
         IEnumerable<string> search = ((string[])["DOTNET_ROOT", "PATH"])
             .Where(static name => Environment.GetEnvironmentVariable(name) is not null)
             .Select(static name => $"{name}={Environment.GetEnvironmentVariable(name)}");
-        IEnumerable<string> hidden = set.KeyFolders.Except(service.Writes).Select(static folder => $"-{folder}");
+
+        // A service need not read its own variables either, since systemd does that.
+        IEnumerable<string> hidden = set.Secrets.Concat(set.Services.Select(set.VariablesFileOf))
+            .Except([.. service.Writes, .. service.Reads]).Select(static path => $"-{path}");
         IEnumerable<string> arguments =
             service.Arguments.Select(static one => one.Replace("$", "$$", StringComparison.Ordinal));
         string ports = service.Program == ServiceProgram.Proxy ? "CAP_NET_BIND_SERVICE" : "";

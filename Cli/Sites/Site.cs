@@ -32,6 +32,9 @@ internal sealed record Site(string PlanFile, RollupDescription Description)
 
     public string Backup => In("backup.tar.gz");
 
+    /// <summary>The node's <c>--config</c>, with its operator key.</summary>
+    public string Settings => In("settings.json");
+
     public string Parties => In("parties");
 
     /// <exception cref="SettingException">The plan's name is none.</exception>
