@@ -55,10 +55,16 @@ public sealed class FundedStartTests : IDisposable
         string account = $"{TestAccount.Of(0).Address}";
         string balance = $"{await api.CallAsync("rpc", null, "eth_getBalance", account, "latest")}";
         await host.SaidAsync("Stop with");
+        string[] lines = host.Output.Split('\n');
+
+        // The chain has its own clock, and the node is its only prover.
+        string doctor = "";
+        await HostApi.UntilAsync(async () => (doctor = (await Harness.Launch.Cloud("doctor", "--url", $"{host.Address}")
+            .RunAsync(TestContext.Current.CancellationToken)).Output).Contains(" of 1 run", StringComparison.Ordinal));
         host.KillNow();
+        Assert.Matches("(?s)ok +clock .*ok +provers +1 of 1 run", doctor);
 
         // A busy machine adds a step or two, and log entries, which begin with a date and go on indented.
-        string[] lines = host.Output.Split('\n');
         Assert.True(lines.Count(static line => !line.StartsWith('2') && line is not [' ', ' ', ' ', ..]) <= 16);
         Assert.Contains("0x21e19e0c9bab2400000", balance, StringComparison.Ordinal);
     }
