@@ -320,6 +320,14 @@ internal static class DeployCommand
                 : ExitCode.Unusable;
         }
 
+        if (request.Site is { Backup: var backup } && File.Exists(backup))
+        {
+            terminal.Fail(
+                $"{backup} exists, so this plan was deployed before; nothing was sent",
+                "bring that rollup back with cloud restore, or run cloud init in an empty folder for another one");
+            return ExitCode.Unusable;
+        }
+
         if (await FitAsync(terminal, request, client, cancellationToken).ConfigureAwait(false)
             is not var (plan, l1ChainId, password))
         {

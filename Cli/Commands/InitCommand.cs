@@ -172,6 +172,13 @@ internal static class InitCommand
 
     private static void Write(Site site, Dictionary<string, byte[]> keys, string password)
     {
+        if (password.AsSpan().ContainsAny('\r', '\n'))
+        {
+            throw new SettingException(
+                "the password has a line break, which its file would lose; nothing was changed",
+                "remove it, as from a variable that was read from a file of Windows");
+        }
+
         try
         {
             // Of two commands at once, only one creates this file.
@@ -183,7 +190,8 @@ internal static class InitCommand
             throw StorageException.From(site.In(SchemaName), exception);
         }
 
-        WriteIfAbsent(site.In(".gitignore"), Secrets);
+        string ignored = site.In(".gitignore");
+        Site.Write(ignored, File.Exists(ignored) ? $"{DurableFile.Read(ignored).TrimEnd()}\n{Secrets}" : Secrets);
         WriteIfAbsent(site.Password, $"{password}\n");
         foreach ((string file, byte[] key) in keys)
         {

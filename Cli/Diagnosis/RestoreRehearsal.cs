@@ -32,6 +32,16 @@ internal sealed class RestoreRehearsal(Terminal terminal, Site site, string? pas
     /// <exception cref="StorageException">The backup or the archive cannot be read.</exception>
     public async Task<(ulong Number, Hash256 Hash)> RunAsync(ulong block, CancellationToken token)
     {
+        // The running node must keep its room: as much again as the copy takes.
+        long needed = 2 * new DirectoryInfo(site.Data).EnumerateFiles("*", SearchOption.AllDirectories)
+            .Sum(static file => file.Exists ? file.Length : 0);
+        if (new DriveInfo(site.Data).AvailableFreeSpace < needed)
+        {
+            throw new SettingException(
+                FormattableString.Invariant($"the rehearsal of a restore needs {needed >> 20} MiB of free disk"),
+                "make room, or restore the backup on another machine");
+        }
+
         // Beside the data folder, since the state can be too large for the folder of temporary files.
         string scratch = site.In($"restore-{Guid.NewGuid():N}");
         Site.MakeFolder(scratch);

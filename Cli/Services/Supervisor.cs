@@ -28,8 +28,8 @@ internal abstract class Supervisor
                     "remove it");
             }
 
-            files[set.VariablesFileOf(service)] =
-                string.Concat(service.Variables.Select(one => $"{one.Key}=\"{Escape(one.Value, Escaped)}\"\n"));
+            files[set.VariablesFileOf(service)] = $"{Notice}\n"
+                + string.Concat(service.Variables.Select(one => $"{one.Key}=\"{Escape(one.Value, Escaped)}\"\n"));
         }
 
         foreach ((string name, string text) in FilesOf(set))
@@ -40,7 +40,7 @@ internal abstract class Supervisor
         // Those of a party that has left, or of another supervisor, must not be started by mistake.
         Site.MakeFolder(set.Folder);
         Directory.GetFiles(set.Folder).Where(static file => Path.GetExtension(file) is ".service" or ".env" or ".yaml")
-            .ToList().ForEach(File.Delete);
+            .Where(static file => File.ReadLines(file).FirstOrDefault() == Notice).ToList().ForEach(File.Delete);
         foreach ((string file, string text) in files)
         {
             Site.Write(file, text, isScript: Path.GetFileName(file) == StartScript);

@@ -64,6 +64,8 @@ internal sealed class SystemdUnits : Supervisor
 
             ReadWritePaths={List(service.Writes)}
             InaccessiblePaths={List(hidden)}
+            # All units have one user. This keeps them out of each other's /proc, but would deny the proxy its ports.
+            PrivateUsers={(ports.Length == 0 ? "true" : "false")}
             AmbientCapabilities={ports}
             CapabilityBoundingSet={ports}
             NoNewPrivileges=true

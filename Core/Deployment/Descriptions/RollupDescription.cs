@@ -97,8 +97,9 @@ internal sealed class RollupDescription
     internal RollupDescription WithDefault(string name, params string[] texts) =>
         _texts.ContainsKey(name) ? this : With(name, texts);
 
-    /// <summary>The same without what concerns the operator's own machine, since a host has its own.</summary>
-    internal RollupDescription ForHost() => new(_texts.RemoveRange(["l1Block", "blobs", "domain", "port"]));
+    /// <summary>The same without what the host decides: its machine, and how much ETH it gives to keys.</summary>
+    internal RollupDescription ForHost() =>
+        new(_texts.RemoveRange(["l1Block", "blobs", "domain", "port", "keyFunds", "proverFunds"]));
 
     /// <summary>The plan, which has not been checked as a whole.</summary>
     internal RollupPlan ApplyTo(RollupPlan defaults) =>

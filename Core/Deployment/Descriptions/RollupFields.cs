@@ -284,12 +284,12 @@ internal static partial class RollupFields
             "keyFunds",
             FieldForm.Ether,
             "ETH that each of the node's three keys gets for gas on L1. The fees refill them up to that (default: 10)",
-            static (plan, wei) => plan with { KeyFunds = wei }),
+            static (plan, wei) => plan with { KeyFunds = wei }) with { Use = FieldUse.Init | FieldUse.Deploy },
         Of<UInt256>(
             "proverFunds",
             FieldForm.Ether,
             "ETH that each named prover gets for gas on L1, the standby's too (default: 0; cloud init writes 0.5)",
-            static (plan, wei) => plan with { NamedProverFunds = wei }),
+            static (plan, wei) => plan with { NamedProverFunds = wei }) with { Use = FieldUse.Init | FieldUse.Deploy },
     ];
 
     private static RollupField[] Operation() =>

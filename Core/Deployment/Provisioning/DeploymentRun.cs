@@ -106,6 +106,7 @@ internal sealed class DeploymentRun(
             values = set.SecondCount == 0 ? values : values.Add(set.Verifier);
         }
 
+        values = plan.NamedProverFunds.IsZero ? values : values.Add(plan.NamedProverFunds);
         values = plan.LongestRest is { } rest ? values.Add((ulong)rest.TotalSeconds) : values;
         values.Add((ulong)plan.Safeguards.NeededProvers).Add(plan.Owner ?? default);
         return Keccak256.Hash(values.Add(plan.Safeguards.IsRenounced ? 1UL : 0UL).Encode());

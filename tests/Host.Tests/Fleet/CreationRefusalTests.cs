@@ -2,10 +2,12 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Bridge.Withdrawals;
+using Cloud.Deployment.Descriptions;
 using Cloud.Deployment.Provisioning;
 using Cloud.Host.Fleet;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
+using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 
@@ -134,6 +136,12 @@ public sealed class CreationRefusalTests : IAsyncLifetime
         Assert.Equal(
             JsonElement.Parse(typed).GetProperty("neededWei").GetString(),
             (await api.BeginAsync(plan)).Body.GetProperty("neededWei").GetString());
+
+        // A customer's file cannot have the host send ETH to the customer's keys.
+        RollupDescription greedy = DescriptionReader.Read("""{"name":"a","proverFunds":15,"keyFunds":99}""");
+        RollupPlan usual = RollupDescription.Empty.ToPlan();
+        Assert.True(new CreationRequest(greedy).TryPlan(usual, out RollupPlan? hosted, out _));
+        Assert.Equal((UInt256.Zero, usual.KeyFunds), (hosted.NamedProverFunds, hosted.KeyFunds));
         Assert.Equal(0UL, await NonceAsync(BlockTag.Pending));
         Assert.Empty(Directory.GetDirectories(_folder));
     }

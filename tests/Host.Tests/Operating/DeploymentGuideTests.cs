@@ -64,7 +64,7 @@ public sealed class DeploymentGuideTests : IAsyncLifetime
         await _machine.StopAsync();
         await FailToRestoreFromAnEmptyArchiveAsync();
 
-        await _machine.RunAsync("cloud services systemd");
+        await _machine.RunAsync("echo mine > services/own.env && cloud services systemd && rm services/own.env");
         Dictionary<string, Launch> units = await _machine.ReadUnitsAsync("demo");
         Assert.Equal(["node", "prover-1", "prover-2", "second-prover-1", "second-prover-2"], units.Keys);
         await ProveAsync(units.Values);
@@ -95,6 +95,11 @@ public sealed class DeploymentGuideTests : IAsyncLifetime
         Assert.Contains("not confirmed", unasked, StringComparison.Ordinal);
         Assert.Equal(0UL, await _safe.SentAsync(TestAccount.Of(0)));
         Assert.Contains("off this machine", await _machine.RunAsync(deploy), StringComparison.Ordinal);
+
+        // With its data folder lost, the plan must not be paid for again.
+        await _machine.RunAsync("mv data kept");
+        Assert.Contains("was deployed before", await _machine.RunAsync(deploy, 2), StringComparison.Ordinal);
+        await _machine.RunAsync("rm -r data && mv kept data");
 
         // As after a crash between the last transaction and the backup. The rehearsal restores from the new one.
         ulong sent = await _safe.SentAsync(TestAccount.Of(0));

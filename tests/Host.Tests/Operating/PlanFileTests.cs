@@ -65,7 +65,9 @@ public sealed class PlanFileTests : IDisposable
     {
         // A mistyped owner and an empty archive are asked for again.
         string answers = $"bakery\nsepolia\n{Owner[..^1]}9\n{Owner}\n\ns3://bucket/bakery\n\n";
+        File.WriteAllText(Path.Combine(_folder, ".gitignore"), "bin/");
         Assert.Equal(0, InitCommand.Run(TerminalWith(answers), new(PlanFile, RollupDescription.Empty)));
+        Assert.StartsWith("bin/\n/password\n/payer/\n", Read(_folder, ".gitignore"), StringComparison.Ordinal);
         Site site = Site.Read(TerminalWith(null), new(PlanFile))!;
         RollupPlan plan = site.Description.ToPlan().For(1);
         Assert.Empty(PublicGate.Check(plan, new(1, true, site.Archive, OwnKeys.None, false)));
