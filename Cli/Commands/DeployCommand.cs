@@ -202,7 +202,8 @@ internal static class DeployCommand
             request.Archive,
             new(plan.OwnProver, [.. others.OfType<IL1Signer>().Select(static key => key.Address)]),
             await GuardingParties.IsKeyAsync(client, l1ChainId, plan.Safeguards.Council, cancellationToken)
-                .ConfigureAwait(false));
+                .ConfigureAwait(false),
+            await RehearsalLeftovers.IsRealAsync(client, cancellationToken).ConfigureAwait(false));
         OpenPoint? unfit = await (request.IsDry
             ? ArchiveCheck.FindFaultWithoutTraceAsync(request.Archive, folder, l1ChainId, cancellationToken)
             : ArchiveCheck.FindFaultAsync(request.Archive, folder, l1ChainId, cancellationToken));

@@ -82,6 +82,12 @@ internal static class InitCommand
         terminal.Say(
             $"the payer {payer?.ToString() ?? $"in {L1Options.PayerVariable}"} needs {EtherAmount.Text(value)} on L1 "
             + "for stakes and keys, and about 1 ETH more for gas");
+        if (payer is null && KeyOptions.ReadPayer(terminal, null, null, L1Options.PayerVariable) is { } given
+            && RehearsalLeftovers.KnownAccounts.Contains(given.Address))
+        {
+            terminal.Warn($"everybody knows the key in {L1Options.PayerVariable}, so send it no real ETH");
+        }
+
         terminal.Say($"next: cloud deploy --config {Site.DefaultPlan}");
         return ExitCode.Right;
     }
@@ -130,11 +136,14 @@ internal static class InitCommand
     /// <summary>Adds the safe defaults, and keeps the keys that it makes by their files.</summary>
     private static RollupDescription Complete(RollupDescription plan, Site site, Dictionary<string, byte[]> keys)
     {
-        foreach (ProverRole role in ProverRole.All.Where(role => plan[role.Field] is null))
+        foreach (ProverRole role in ProverRole.All)
         {
             IEnumerable<string> addresses = Enumerable.Range(1, role.DefaultCount).Select(number =>
                 $"{NewKey(keys, Path.Combine(PartyFolders.FolderOf(site, role, number), Site.KeyName))}");
-            plan = plan.With(role.Field, [.. addresses]).WithDefault(role.Threshold, "1");
+            plan = plan[role.Field] is null ? plan.With(role.Field, [.. addresses]) : plan;
+
+            // More than half of a pair would be both, and leave no spare.
+            plan = plan.Accounts(role.Field).Length is 1 or 2 ? plan.WithDefault(role.Threshold, "1") : plan;
         }
 
         // The ETH of a test network is hard to come by.

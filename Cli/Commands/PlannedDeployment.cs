@@ -83,6 +83,7 @@ internal static class PlannedDeployment
         string password = site.PasswordFile is null ? "the password" : $"the file {Site.Shown(site.Password)}";
         terminal.Say($"copy {Site.Shown(site.Backup)} and {password} off this machine now, to two places: "
             + "a restore needs both, and nothing else has the node's keys");
+        terminal.Say($"copy {Site.Shown(site.PlanFile)} and the payer's key with them");
         terminal.Say($"give each folder of {Site.Shown(site.Parties)}/ to its party, and keep the standby's offline");
         terminal.Say("next: cloud services systemd, or compose, or shell");
     }

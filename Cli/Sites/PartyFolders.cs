@@ -42,7 +42,7 @@ internal static class PartyFolders
         Path.Combine(site.Parties, Invariant($"{role.Name}-{number}"));
 
     /// <summary>The gate sees only addresses. This sees whether their keys still lie beside the node's.</summary>
-    /// <returns>A sentence; null if the keys here make no proof, or if L1 is a development chain.</returns>
+    /// <returns>A sentence; null if at most one key is here, or if L1 is a development chain.</returns>
     public static string? FindRisk(Site site, ulong l1ChainId)
     {
         // Zero stands for the node's own prover key.
@@ -54,8 +54,11 @@ internal static class PartyFolders
         ];
         RollupSafeguards guards = site.Description.ToPlan().Safeguards;
         ProverSet[] sets = [guards.ProversWith(default), guards.Standby];
-        return !RollupPlan.IsDevelopmentChain(l1ChainId) && sets.Any(set => set.IsEnough([.. PlacesIn(set)]))
-            ? "the keys in parties/ are enough for a proof, so whoever takes this machine can take all deposits"
+        return RollupPlan.IsDevelopmentChain(l1ChainId) ? null
+            : sets.Any(set => set.IsEnough([.. PlacesIn(set)]))
+                ? "the keys in parties/ are enough for a proof, so whoever takes this machine can take all deposits"
+            : sets.SelectMany(PlacesIn).Count() > 1
+                ? "several prover keys are on this machine, so whoever takes it has vetoes that nobody can overrule"
             : null;
 
         IEnumerable<int> PlacesIn(ProverSet set) =>

@@ -56,7 +56,8 @@ internal sealed class RollupCreation(string folder, CreationRecord record, Fleet
             !string.IsNullOrEmpty(host.KeyPassword),
             host.Blobs,
             new OwnKeys(default, [host.Payer.Address]),
-            await GuardingParties.IsKeyAsync(client, l1ChainId, plan.Safeguards.Council, token).ConfigureAwait(false));
+            await GuardingParties.IsKeyAsync(client, l1ChainId, plan.Safeguards.Council, token).ConfigureAwait(false),
+            await RehearsalLeftovers.IsRealAsync(client, token).ConfigureAwait(false));
         OpenPoint? unfit =
             await ArchiveCheck.FindFaultAsync(host.Blobs, fleet.Folder, l1ChainId, token).ConfigureAwait(false);
         OpenPoint[] open = [.. PublicGate.Check(plan, deployer).Append(unfit).OfType<OpenPoint>()];

@@ -283,7 +283,8 @@ internal static partial class RollupFields
         Of<UInt256>(
             "keyFunds",
             FieldForm.Ether,
-            "ETH that each of the node's three keys gets for gas on L1. The fees refill them up to that (default: 10)",
+            "ETH that each of the node's three keys gets for gas on L1; at most 1 for its prover key if that is no "
+            + "prover. The fees refill them up to that (default: 10)",
             static (plan, wei) => plan with { KeyFunds = wei }) with { Use = FieldUse.Init | FieldUse.Deploy },
         Of<UInt256>(
             "proverFunds",
@@ -341,7 +342,11 @@ internal static partial class RollupFields
         Of(name, FieldForm.Account, help, apply) with { Option = option, IsList = true };
 
     private static RollupField Threshold(string name, string who, Func<RollupSafeguards, int, RollupSafeguards> set) =>
-        Number(name, PlanRanges.Provers, $"{who} that a proof needs (default: more than half)", Guard(set));
+        Number(
+            name,
+            PlanRanges.Provers,
+            $"{who} that a proof needs (default: more than half; cloud init writes 1 for a pair)",
+            Guard(set));
 
     private static RollupField Quota(string name, string help) =>
         new(name, FieldForm.Number(0, long.MaxValue), help) { Use = FieldUse.Create };

@@ -40,6 +40,7 @@ internal static class PublicGate
         return
         [
             .. CheckChain(plan, deployer),
+            .. deployer.IsL1Real ? RehearsalLeftovers.Check(plan, deployer) : [],
 
             // Without an owner's rights, that account still is the withdrawer of the first validators.
             .. CheckParties(parties with { Owner = plan.Owner ?? default }, deployer.Keys, guards.IsRenounced),
@@ -239,4 +240,6 @@ internal sealed record OwnKeys(Address Prover, IReadOnlyCollection<Address> Othe
 /// <param name="Archive">The text of <c>--blobs</c>; null for none.</param>
 /// <param name="Keys">The node's keys as far as they exist, and the payer if it is known.</param>
 /// <param name="IsCouncilKey">Whether the plan has a council that is no contract.</param>
-internal sealed record Deployer(ulong L1ChainId, bool HasPassword, string? Archive, OwnKeys Keys, bool IsCouncilKey);
+/// <param name="IsL1Real">Whether L1 is a real network, and no local one with its chain id.</param>
+internal sealed record Deployer(
+    ulong L1ChainId, bool HasPassword, string? Archive, OwnKeys Keys, bool IsCouncilKey, bool IsL1Real = false);

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using Cloud.Host.Fleet;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Host.Tests.Fleet;
@@ -96,9 +97,48 @@ public sealed class RepeatedRequestTests
         JsonElement stopped = (await RepeatAsync(api, $"{HostApi.Rollups}/bakery/stop", null, "stop")).Body;
         Assert.True(stopped.TryGetProperty("state", out JsonElement state) && $"{state}" == "stopped", $"{stopped}");
         await KillAsync(Task.CompletedTask);
-        await HostApi.CloudAsync(["rollup", "remove", "bakery", "--url", $"{host.Address}"]);
+
+        await RemoveAsync(HttpMethod.Delete, $"{HostApi.Rollups}/bakery");
         Assert.Equal(1, (await api.GetAsync("operator/v1/removed")).GetArrayLength());
+
+        object mill = new { name = "mill", committee = 1, predeploys = false };
+        await PayAsync($"{HostApi.Rollups}?wait=false", mill, kills: 1);
+        await RemoveAsync(HttpMethod.Post, $"{HostApi.Rollups}/mill/cancel");
         host.KillNow();
+
+        // It dies once when it has stored the request, and once when it has set the folder aside.
+        async Task RemoveAsync(HttpMethod method, string path)
+        {
+            string hosted = Path.Combine(host.Folder, "rollups");
+            (string once, int before) = ($"{Guid.NewGuid()}", RemovedRollup.AllIn(hosted).Count());
+            length = new FileInfo(requests).Length;
+            Func<bool>[] steps =
+                [() => new FileInfo(requests).Length > length, () => RemovedRollup.AllIn(hosted).Count() > before];
+            foreach (Func<bool> hasPassed in steps)
+            {
+                Task attempt = SendAsync();
+                await HostApi.UntilAsync(() => Task.FromResult(hasPassed()), TimeSpan.FromMilliseconds(1));
+                await KillAsync(attempt);
+            }
+
+            await SendAsync();
+            Assert.Equal(before + 1, RemovedRollup.AllIn(hosted).Count());
+
+            async Task SendAsync()
+            {
+                using HttpClient http = new() { BaseAddress = host.Address };
+                http.DefaultRequestHeaders.Authorization = new("Bearer", HostApi.Key);
+                http.DefaultRequestHeaders.Add("Idempotency-Key", once);
+                await HostApi.UntilAsync(
+                    async () =>
+                    {
+                        using HttpRequestMessage request = new(method, path);
+                        using HttpResponseMessage answer = await http.SendAsync(request, _token);
+                        return answer.IsSuccessStatusCode;
+                    },
+                    TimeSpan.FromMilliseconds(500));
+            }
+        }
 
         async Task<JsonElement> PayAsync(string path, object? body, int kills)
         {

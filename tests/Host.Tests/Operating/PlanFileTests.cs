@@ -98,6 +98,8 @@ public sealed class PlanFileTests : IDisposable
         Array.ForEach(["second-prover-1", "second-prover-2"], Hand);
         Assert.NotNull(PartyFolders.FindRisk(site, 1));
         Hand("standby-prover-1");
+        Assert.StartsWith("several prover keys", PartyFolders.FindRisk(site, 1), StringComparison.Ordinal);
+        Array.ForEach(["prover-2", "standby-second-prover-1"], Hand);
         Assert.Null(PartyFolders.FindRisk(site, 1));
 
         void Hand(string party) => Directory.Delete(Path.Combine(site.Parties, party), recursive: true);

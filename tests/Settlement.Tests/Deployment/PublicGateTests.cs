@@ -19,6 +19,18 @@ public sealed class PublicGateTests
     private static readonly RollupPlan Safe = new() { ChainId = 424_242, Owner = Key.Owner, Safeguards = Spares };
 
     [Fact]
+    public void The_accounts_and_the_archive_of_a_rehearsal_are_refused_on_a_real_network()
+    {
+        Address anvils = Address.Parse("0x70997970C51812dc3A010C7d01b50e0d17dc79C8");
+        Deployer real = Node with { IsL1Real = true };
+        Assert.Empty(PublicGate.Check(Safe, real).Concat(PublicGate.Check(Safe with { Owner = anvils }, Node)));
+        Assert.Equal("known-keys", Assert.Single(PublicGate.Check(Safe with { Owner = anvils }, real)).Name);
+        Deployer paid = real with { Keys = new(default, [anvils]) };
+        Assert.Equal("known-keys", Assert.Single(PublicGate.Check(Safe, paid)).Name);
+        Assert.Equal("archive", Assert.Single(PublicGate.Check(Safe, real with { Archive = "/dev/shm/a/b" })).Name);
+    }
+
+    [Fact]
     public void The_default_plan_has_no_open_point_on_a_development_chain_and_all_at_once_elsewhere()
     {
         Deployer bare = new(1, false, null, OwnKeys.None, false);
