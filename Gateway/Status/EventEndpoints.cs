@@ -190,7 +190,8 @@ internal sealed class EventEndpoints(
 
     private async Task WriteSseAsync(HttpResponse response, EventStream stream, CancellationToken aborted)
     {
-        await response.Body.WriteAsync(Encoding.UTF8.GetBytes($"retry: {RetryAfterMs}\n\n"), aborted).ConfigureAwait(false);
+        // Nothing is sent before the present is read, so that it shows nothing that the client does afterwards.
+        Encoding.UTF8.GetBytes($"retry: {RetryAfterMs}\n\n", response.BodyWriter);
         foreach (LoggedEvent present in PresentOf(stream.Filter))
         {
             Write(response.BodyWriter, present);
