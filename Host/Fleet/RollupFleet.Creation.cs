@@ -52,7 +52,7 @@ internal sealed partial class RollupFleet
 
             ulong l1ChainId = await new L1Check(FreshL1).ChainIdAsync(token).ConfigureAwait(false);
             RollupPlan defaults = _options.Rollup.Plan.For(l1ChainId) with { ChainId = DrawChainId() };
-            request = new(request.Description.WithDefault("longestRest", UsualRest));
+            request = new(request.Description.WithDefault("longestRest", UsualRest)) { Mark = request.Mark };
             if (request.Description["network"] is L1Network network && (ulong)network != l1ChainId)
             {
                 return new FleetChange.Invalid("network", $"This host is on L1 chain {l1ChainId}, not on {network}.");

@@ -73,7 +73,7 @@ internal sealed partial class OperatorsMachine : IDisposable
                 .ToLookup(static pair => pair[0], static pair => pair[^1]);
             string[] words = WordsOf(keys["ExecStart"].Single().Replace("$$", "$", StringComparison.Ordinal));
             return new Launch(words[0], words[1..]) { Folder = keys["WorkingDirectory"].Single() }.With(
-                File.ReadLines(keys["EnvironmentFile"].Single())
+                File.ReadLines(keys["EnvironmentFile"].Single()).Where(static line => !line.StartsWith('#'))
                     .Select(static line => (line.Split('=')[0], WordsOf(line).Single())));
         });
     }

@@ -42,7 +42,9 @@ public sealed class ProxyAndAlertTests : IDisposable
             + $"--blobs ../archive --port {port} --domain localhost:{secure}");
         SaveMainnetRollup();
         Assert.Contains("enough for", await _machine.RunAsync("cloud services systemd", 2), StringComparison.Ordinal);
-        await _machine.RunAsync("mkdir ../away && mv parties/*second-prover-* ../away && cloud services compose");
+        await _machine.RunAsync("mkdir ../away && mv parties/*second-prover-* ../away");
+        Assert.Contains("several", await _machine.RunAsync("cloud services systemd", 2), StringComparison.Ordinal);
+        await _machine.RunAsync("mv parties/prover-* ../away && cloud services compose");
         Dictionary<string, Launch> containers = await _machine.ReadContainersAsync();
         Assert.Equal(Title, containers["node"].Variables["Gateway__Status__Name"]);
         await _machine.RunAsync("cloud services systemd");
