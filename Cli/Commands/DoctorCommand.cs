@@ -113,7 +113,8 @@ internal static class DoctorCommand
 
             if (awaited.Add(open.Name))
             {
-                terminal.Say($"waiting up to {LongestStart.TotalMinutes} minutes for {open.Name}: {open.Said}");
+                terminal.Say(
+                    $"waiting up to {LongestStart.TotalMinutes} minutes for {open.Name}: {open.Said}; {open.Remedy}");
             }
 
             await Task.Delay(Poll, terminal.Time, token);
@@ -297,7 +298,7 @@ internal static class DoctorCommand
 
             bool isOk = check.GetProperty("status").GetString() == "ok";
             string said = check.TryGetProperty("note", out JsonElement note) ? note.GetString()!
-                : isOk ? "is well"
+                : isOk ? "no fault"
                 : check.GetProperty("status").GetString()!;
             findings.Add(new Finding(
                 check.GetProperty("name").GetString()!, said, isOk ? null : check.GetProperty("reason").GetString()));

@@ -80,10 +80,10 @@ internal static class PlannedDeployment
 
     public static void SayNext(Terminal terminal, Site site)
     {
-        string password = site.PasswordFile is null ? "the password" : $"the file {Site.Shown(site.Password)}";
-        terminal.Say($"copy {Site.Shown(site.Backup)} and {password} off this machine now, to two places: "
-            + "a restore needs both, and nothing else has the node's keys");
-        terminal.Say($"copy {Site.Shown(site.PlanFile)} and the payer's key with them");
+        string password = site.PasswordFile is null ? "the password" : Site.Shown(site.Password);
+        string payer = File.Exists(site.PayerKey) ? $"{Site.Shown(site.PayerKey)}, " : "";
+        terminal.Say($"copy {Site.Shown(site.Backup)}, {Site.Shown(site.PlanFile)}, {payer}and {password} off this "
+            + "machine now, to two places: a restore needs them, and nothing else has these keys");
         terminal.Say($"give each folder of {Site.Shown(site.Parties)}/ to its party, and keep the standby's offline");
         terminal.Say("next: cloud services systemd, or compose, or shell");
     }

@@ -65,7 +65,8 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
         Print(
             "begun",
             arrival.Transaction,
-            $"{start.Amount} for {to} {state}; continue with: {NextCommand(arrival.Transaction)}",
+            $"{start.Amount} for {to} {state}; {(waits ? "if this command is interrupted, " : "")}"
+                + $"continue with: {NextCommand(arrival.Transaction)}",
             isLast: !waits);
         if (!waits)
         {

@@ -25,7 +25,7 @@ internal sealed class GatewayReports(
     private readonly HttpJsonRpc[] _gateways =
         [.. gateways.Select(url => new HttpJsonRpc(RpcOf(url), Timeout, MaxReplyLength, terminal.Time))];
 
-    private readonly bool[] _isFailing = new bool[gateways.Count];
+    private readonly long[] _failures = new long[gateways.Count];
     private long? _sentAt;
 
     /// <summary>Sends a report if one is due. A failure does not concern proving.</summary>
@@ -53,12 +53,11 @@ internal sealed class GatewayReports(
             string?[] failures = await Task.WhenAll(_gateways.Select(one => SendAsync(one, text, signature, token)));
             foreach ((int index, string? failure) in failures.Index())
             {
-                if (failure is not null && !_isFailing[index])
+                // A node that starts beside this prover refuses the first few.
+                if ((_failures[index] = failure is null ? 0 : _failures[index] + 1) == 5)
                 {
                     terminal.Warn($"a gateway takes no report, and proving goes on: {failure}");
                 }
-
-                _isFailing[index] = failure is not null;
             }
         }
     }

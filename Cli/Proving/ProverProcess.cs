@@ -151,7 +151,8 @@ internal static class ProverProcess
             Clock = deployed.Clock,
             Contract = deployed.Contract,
         };
-        terminal.Output.WriteLine($"prover {key.Address} of {deployed.Threshold} out of {deployed.Provers.Length}, rollup {rollup} on chain {chainId}, data in {settings.Data.FullName}");
+        terminal.Output.WriteLine(
+            $"prover {key.Address} for the rollup {rollup} on L1 chain {chainId}, data in {settings.Data.FullName}");
         FolderStore? shares = settings.Shares is { } shared ? new FolderStore(shared.FullName) : null;
         Prover prover = new(follower, key, shares, sender, options, account);
         ProverReport report = new(terminal, key.Address, deployed.Verifier);

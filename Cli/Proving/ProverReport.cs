@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Proving;
@@ -83,7 +84,9 @@ internal sealed class ProverReport(Terminal terminal, Address key, Address verif
 
         if (step is { Submitted: { } submitted, Statement: { } statement })
         {
-            Once(terminal.Output, $"proof up to checkpoint {statement.To}: {submitted.Describe()}");
+            // A checkpoint or another prover's proof can land between the reading of L1 and the sending.
+            string next = submitted is SenderOutcome.Mined ? "" : " The prover tries again while it is needed.";
+            Once(terminal.Output, $"proof up to checkpoint {statement.To}: {submitted.Describe()}{next}");
         }
 
         _before = lines;

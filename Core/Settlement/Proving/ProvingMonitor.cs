@@ -33,8 +33,11 @@ public sealed class ProvingMonitor(ProofReader reader, Address? key)
             : terms.MayEndorse(own) ? $"This node has the key of the prover {own}. "
             : terms.Provers.Contains(own) ? $"This node does not prove: its key {own} is for preconf-prover. "
             : terms.IsInStandby(own) ? $"This node has the key of the standby prover {own}. "
-            : $"This node does not prove: its key {own} is not registered. ")
-            + Invariant($"A proof needs {terms.Threshold} of {terms.Provers.Length} provers.");
+            : $"This node leaves proofs to others, since its key {own} is no prover. ")
+            + Invariant($"A proof needs {terms.Set.FirstThreshold} of {terms.Set.First.Length} provers")
+            + (terms.Set.SecondCount == 0
+                ? "."
+                : Invariant($" and {terms.Set.SecondThreshold} of {terms.Set.SecondCount} second provers."));
 
     /// <summary>Reads the contract, if the last reading is 10 blocks or 2 minutes old.</summary>
     /// <param name="view">L1.</param>

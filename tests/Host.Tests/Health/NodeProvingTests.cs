@@ -56,7 +56,7 @@ public sealed class NodeProvingTests : IDisposable
         Address own = host.Deployment.Prover;
         ProvingMonitor monitor = host.Services.GetRequiredService<ProvingMonitor>();
         using HttpClient http = new() { BaseAddress = host.Address };
-        string note = $"This node does not prove: its key {own} is not registered.";
+        string note = $"This node leaves proofs to others, since its key {own} is no prover.";
         while (!(await http.GetStringAsync("/api/v1/health", Cancel)).Contains(note, StringComparison.Ordinal))
         {
             await PauseAsync();
