@@ -31,7 +31,8 @@ public sealed class CreationOptionsTests
 
         Assert.True(request.TryPlan(new RollupPlan(), out RollupPlan? plan, out _));
         Assert.Equal((801UL, 6.0, 1.0), (plan.ChainId, plan.Slot.TotalSeconds, plan.LongestRest!.Value.TotalHours));
-        Assert.Equal(("500000000000000000", 9, 2.5m), ($"{plan.Safeguards.Stake}", request.PerDay, request.BudgetEther));
+        Assert.Equal(
+            ("500000000000000000", 9, 2.5m), ($"{plan.Safeguards.Stake}", request.PerDay, request.BudgetEther));
     }
 
     /// <summary>A letter is a validator's withdrawer, and the first ones have their keys here.</summary>

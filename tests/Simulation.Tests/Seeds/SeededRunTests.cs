@@ -51,8 +51,8 @@ public sealed class SeededRunTests
         PipelineSetup setup = PipelineSetup.ForSeeds().On(SimulatedTransport.Local).WithAllFaults();
         HashSet<string> unseen = ["prunes", "rebuilds", "displacing reorganisations", "mends", "drops", "roll-backs"];
 
-        // Every fourth seed has a proof window that ends within the run.
-        for (ulong seed = 4; seed <= 80 && unseen.Count > 0; seed += 4)
+        // Every fourth seed has a proof window that ends within the run, and so hardly ever leaves time for a drop.
+        for (ulong seed = 1; seed <= 120 && unseen.Count > 0; seed++)
         {
             PipelineTest.Run(SoakAsync, setup, seed);
         }
