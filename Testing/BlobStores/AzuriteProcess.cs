@@ -67,6 +67,19 @@ public sealed class AzuriteProcess : IAsyncDisposable
 
     private static async Task<AzuriteProcess> StartAsync(string service, CancellationToken cancellationToken)
     {
+        try
+        {
+            return await StartOnceAsync(service, cancellationToken).ConfigureAwait(false);
+        }
+        catch (InvalidOperationException)
+        {
+            // Another process can take the free port while Azurite loads.
+            return await StartOnceAsync(service, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task<AzuriteProcess> StartOnceAsync(string service, CancellationToken cancellationToken)
+    {
         string program = Find(service) ?? throw new FileNotFoundException("Azurite is missing; run npm ci in tests/azurite.");
         int port = SiloPorts.FindFree(); // Its tables' service does not say which port it took.
         ProcessStartInfo start = new("node") { RedirectStandardOutput = true, RedirectStandardError = true };
