@@ -34,7 +34,9 @@
  *
  * SHOWN lets a node show checkpoints as locked, and asks that neither L1 nor the committee passes one of those.
  * ARCHIVE adds that all honest members are one installation, which once loses its disk or starts from an old copy.
- * LATE lets a checkpoint that looked stuck reach L1 all the same, because one member alone had its lock.
+ * LATE lets a checkpoint that looked stuck reach L1 all the same, because one member alone had its lock. No node shows
+ * that lock; locks.pml has a user who sees it.
+ * ORDERLY has no skips in phase 1, and the members commit together. That leaves room for two restarts.
  * CHANGE gives slot 1 to other members than the later slots. With GONE those are silent in phase 2. With
  * EARLY_STAND_IN the later ones stand in for them in phase 1, as they do if they hear nothing of them for 50 slots.
  * Each other name that an #if tests weakens one rule.
@@ -270,6 +272,10 @@ inline certify(x, y, z1, z2, isLast, isEmpty) {
         fi;
 #endif
         c = (bare[top] -> parent[top] : top);
+#ifdef LATE
+        buildsOn(c, tip);        /* rule 11: L1 has another checkpoint; only phase 2 restarts for that */
+        c = (healed && !found -> tip : c);
+#endif
         findBacklog();
 #if (defined(EXPIRY) || defined(STALL)) && !defined(NO_RESTART)
         if                       /* rule 11: back to the newest checkpoint that is locked or on L1 */
@@ -332,7 +338,7 @@ inline commit(m, x) {
 #endif
 
 #ifdef LATE
-#define MAY_LAND(x) (ruledOut[SLOT(x)] != EXPIRED)
+#define MAY_LAND(x) (!ruledOut[SLOT(x)] || (ruledOut[SLOT(x)] == STUCK && !healed))
 #else
 #define MAY_LAND(x) (!ruledOut[SLOT(x)])
 #endif
@@ -351,11 +357,41 @@ inline post(x) {
     fi
 }
 
+/* Rule 11. found: x takes the place of a checkpoint that was given up, and that L1 has not ruled out. */
+inline hasRival(x) {
+    found = 0;
+#ifndef LOCK_AFTER_RESTART
+    i = previous[x];
+    do
+    :: i > parent[x] ->
+        if
+        :: SLOT(i) < SLOT(x) && !bare[i] && parent[i] == parent[x] ->
+            found = found || ruledOut[SLOT(i)] != EXPIRED;
+#ifdef FORGET_EARLIER_RESTART
+            break
+#endif
+        :: else
+        fi;
+        i = previous[i]
+    :: else -> break
+    od;
+#endif
+    skip
+}
+
 /* Rule 10: x gets its lock once its parent is locked or on L1. The archive has the lock before users see it. */
 inline lock(x) {
     isClosed(x);
+    for (b : FIRST(SLOT(x) + 1) .. SIZE - 1) {       /* rule 9: no certified proposal gives it up */
+        isAncestor(x, b);
+        if
+        :: voted[b] && found -> buildsOn(b, x); ok = ok && found
+        :: else
+        fi
+    };
+    hasRival(x);
     if
-    :: ok && !bare[x] && !ruledOut[SLOT(x)] && parent[x] == (shown > tip -> shown : tip) ->
+    :: ok && !found && !bare[x] && !ruledOut[SLOT(x)] && parent[x] == (shown > tip -> shown : tip) ->
 #ifndef SHOW_BEFORE_ARCHIVE
         kept = x;
 #endif
@@ -539,6 +575,9 @@ active proctype Committee() {
             :: else
             fi
         :: HEALS && voted[p] && !stored[p] -> stored[p] = 1
+#ifdef ORDERLY
+        :: voted[p] && MAY_COMMIT(0, p) -> d_step { for (q : 0 .. H - 1) { commit(q, p) }; skip }
+#else
         :: voted[p] ->
             select(q : 0 .. H - 1);
             if
@@ -555,6 +594,7 @@ active proctype Committee() {
             :: restored < RESTORED && spent[q] != 0 && spent[q] <= BEFORE(SLOT(p) + 1) ->       /* rule 12 */
                 d_step { restored++; spent[q] = 0; skipped[q] = skipped[q] | RANGE(q, SLOT(p)); sortMembers() }
             fi
+#endif
         :: (voted[p] || adopted[p]) && parent[p] == tip -> d_step { post(p) }
 #ifdef SHOWN
         :: voted[p] && p > shown -> d_step { lock(p) }
@@ -567,10 +607,11 @@ active proctype Committee() {
             fi
 #endif
 #ifdef EXPIRY
-        :: p == FIRST(SLOT(p)) && SLOT(p) > SLOT(tip) -> ruledOut[SLOT(p)] = EXPIRED
+        :: p == FIRST(SLOT(p)) && SLOT(p) > SLOT(tip) && SLOT(p) > SLOT(shown) -> ruledOut[SLOT(p)] = EXPIRED
 #endif
 #ifdef STALL
-        :: p == FIRST(SLOT(p)) && SLOT(p) > SLOT(tip) && SLOT(p) > SLOT(shown) -> ruledOut[SLOT(p)] = STUCK
+        :: p == FIRST(SLOT(p)) && SLOT(p) > SLOT(tip) && SLOT(p) > SLOT(shown) && !ruledOut[SLOT(p)] ->
+            ruledOut[SLOT(p)] = STUCK
 #endif
         :: else
         fi;
