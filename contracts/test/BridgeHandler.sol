@@ -37,7 +37,6 @@ contract BridgeHandler is ExitActions {
 
     function _close() private {
         if (_try(_rollup, abi.encodeCall(ProofModule.close, ()))) _isClosed = true;
-        else _try(_rollup, abi.encodeCall(ProofModule.announceClose, ()));
     }
 
     function _bridgeIn() private {

@@ -17,8 +17,6 @@ abstract contract ChainActions is Consensus {
         /// Index among the proposals.
         uint32 id;
         Blobs blobs;
-        /// Whether it came with its lock.
-        bool isLate;
         /// Whether it is in a batch, and not its last one. The ring does not have it.
         bool isInside;
     }
@@ -27,6 +25,11 @@ abstract contract ChainActions is Consensus {
     struct PassedBy {
         uint32 called;
         uint32 by;
+    }
+
+    struct Moment {
+        uint256 time;
+        uint256 l1Block;
     }
 
     /// By number; valid up to the pending one.
@@ -43,7 +46,7 @@ abstract contract ChainActions is Consensus {
     uint256 internal _caughtUpAt;
     /// The proposals that were ever posted alone with their lock.
     mapping(uint256 => bool) internal _cameLate;
-    /// The slots at which a roll-back began.
+    /// The slots at which a roll-back or a revocation began.
     mapping(uint256 => bool) internal _isRolledBack;
     /// The last slot for which the next place is reserved, and the proposal that it is reserved for.
     uint256 internal _calledUntil;
@@ -66,7 +69,7 @@ abstract contract ChainActions is Consensus {
         _post(_recent(_proposals.length, 3));
     }
 
-    /// Posts a checkpoint with its lock votes, on the tip or in place of the tip.
+    /// Posts a checkpoint with its lock votes.
     function postLate(bytes32 seed) external action(seed) {
         uint256 id = _oneIn(6) ? _recent(_proposals.length, 4) : _locked;
         Proposal storage p = _proposals[id];
@@ -107,33 +110,22 @@ abstract contract ChainActions is Consensus {
     function _nextTurn() internal returns (bool) {
         if (_slot() < _nextSlot) _warp(GENESIS + _nextSlot * SLOT + _roll(SLOT));
         _nextSlot = _slot() + 1;
-        if (_epochsSetUp <= _epoch() && !_oneIn(8)) _setUpEpoch();
+        if (_epochsSetUp <= _epoch() && (_isRecovering || !_oneIn(8))) _setUpEpoch();
         return _committeeOf(_slot()).members.length != 0;
     }
 
     function _postLate(uint256 id, Blobs blobs) internal returns (bool) {
         Proposal storage p = _proposals[id];
         Attestations.Lock memory lock = _lockOf(id);
-        bool replaces = p.number == _pending && _pending == _tip();
-        if (replaces) {
-            lock.records = new Checkpoint[](2);
-            (lock.records[0], lock.records[1]) = (_checkpoint(_pending), _checkpoint(_pending - 1));
-        }
-
         // Any validator publishes the locked blobs, and only the dishonest one others.
         if (!_proposeWith(id, blobs, blobs == Blobs.Locked ? _roll(VALIDATORS) : DISHONEST, lock)) return false;
         _check(_isLocked(p), "a checkpoint came late without a lock");
         _check(blobs == Blobs.Locked, "a checkpoint came late in blobs that nobody had locked");
-        if (replaces) {
-            _check(!_chain[_pending].isLate, "a checkpoint replaced one that came with its lock");
-            _check(_proposals[_chain[_pending].id].slot <= p.slot, "a checkpoint replaced one of a later slot");
-        }
-
         _addToChain(id, blobs, true);
         _cameLate[id] = true;
         bool isOldest = _pending == _proven + 1;
         if (isOldest && block.timestamp > GENESIS + p.slot * SLOT + PROVING_TIME) _caughtUpAt = block.timestamp;
-        _count(replaces ? bytes32("replacements") : bytes32("late checkpoints"));
+        _count("late checkpoints");
         return true;
     }
 
@@ -197,10 +189,25 @@ abstract contract ChainActions is Consensus {
         _vote(id);
     }
 
-    /// Sets L1's clock, in a new block.
-    function _warp(uint256 time) internal virtual {
-        VM.warp(time);
-        VM.roll(block.number + 1);
+    /// Lets L1 make its blocks up to a time, and at least one.
+    function _warp(uint256 time) internal {
+        uint256 blocks = time / L1_BLOCK_TIME - block.timestamp / L1_BLOCK_TIME;
+        _moveTo(Moment(time, block.number + (blocks == 0 ? 1 : blocks)));
+    }
+
+    function _moveTo(Moment memory moment) internal virtual {
+        VM.warp(moment.time);
+        VM.roll(moment.l1Block);
+    }
+
+    /// A validator whose turn it is posts a checkpoint that nobody has attested.
+    function _postUnattested(uint256 v) internal {
+        if (_committeeOf(_slot()).members.length == 0) return;
+        (uint256 proposer, ) = _proposer();
+        if (proposer != v) return;
+        uint256 id = _build(1, false);
+        _proposals[id].published = Blobs.TooFewAttestations;
+        _post(id);
     }
 
     function _checkChain() internal view {
@@ -329,7 +336,8 @@ abstract contract ChainActions is Consensus {
         _check(!_isClosed, "a checkpoint came after the end of the chain");
         _check(!_isRolledBack[p.slot], "a checkpoint came back after its roll-back");
         _check(p.number > _proven, "a checkpoint replaced a proven one");
-        _check(p.number <= _tip() + 1 && _chain[p.number - 1].id == p.parent, "a checkpoint lacks its parent");
+        _check(p.number > _tip(), "a checkpoint replaced a pending one");
+        _check(p.number == _tip() + 1 && _chain[p.number - 1].id == p.parent, "a checkpoint lacks its parent");
         uint256 next = p.state.deposits;
         _check(
             next == _deposits.length || _proposals[p.parent].slot <= _slotOfDeposit(next) + FORCED_AFTER,
@@ -343,9 +351,9 @@ abstract contract ChainActions is Consensus {
             _hasCall[_called] = false;
         }
 
-        _called = 0;
+        (_called, _hasStarted) = (0, true);
         _pending = p.number;
-        _chain[_pending] = Posted(uint32(id), blobs, isLate, false);
+        _chain[_pending] = Posted(uint32(id), blobs, false);
     }
 
     function _lockOf(uint256 id) internal returns (Attestations.Lock memory lock) {

@@ -8,13 +8,11 @@ import {Treasury} from "../src/Treasury.sol";
 import {ValidatorModule} from "../src/ValidatorModule.sol";
 import {RevocationActions} from "./RevocationActions.sol";
 
-/// The changes of a rollup and its treasury: their calls, and what they do to the model. Owner and council leave the
-/// honest prover alone: one that overrules it, with enough provers, can take the money. There is always a council.
+/// The changes of a rollup and its treasury: their calls, and what they do to the model. There is always a council.
 abstract contract Changes is RevocationActions {
     /// Up to Eject they wait for no exit window. Up to UpgradePortal the council can make them. From SetPayee on they
     /// are the treasury's.
     enum Kind {
-        Overrule,
         SetAdmitted,
         SetSeats,
         Eject,
@@ -41,20 +39,21 @@ abstract contract Changes is RevocationActions {
         bool isOpen;
     }
 
+    /// When a change of provers last dropped several vetoes. Their order decides whether an exit window follows.
+    uint256 internal _manyDroppedAt;
     bool private _hasGrown;
     /// Active validators before the last change.
     uint256 private _wereActive;
 
     /// Sends a change, or the governor's call that executes it.
     function _tryChange(address sender, address to, bytes memory data) internal returns (bool) {
-        _wereActive = ValidatorModule(_rollup).activeCount();
+        _wereActive = _activeCount();
         return _tryAs(sender, to, 0, data);
     }
 
     function _apply(Change memory change) internal {
         (Kind kind, uint256 value) = (change.kind, change.value);
-        if (kind == Kind.Overrule) _overrule(value);
-        else if (kind == Kind.SetAdmitted) (_isStrangerAdmitted, _strangerSeats) = (value != 0, 0);
+        if (kind == Kind.SetAdmitted) (_isStrangerAdmitted, _strangerSeats) = (value != 0, 0);
         else if (kind == Kind.SetSeats) (_isStrangerAdmitted, _strangerSeats) = (false, value);
         else if (kind == Kind.Eject) _checkEjection(value);
         else if (kind == Kind.SetVerifier) _setVerifier(value);
@@ -74,20 +73,37 @@ abstract contract Changes is RevocationActions {
     function _changeOf(Kind kind) internal returns (Change memory change) {
         (change.kind, change.scheduledAt, change.isOpen) = (kind, uint64(block.timestamp), true);
         uint256 value = _roll(2);
-        if (kind == Kind.Overrule) value = _anyVetoer();
-        else if (kind == Kind.Eject) value = _roll(VALIDATORS);
-        else if (kind == Kind.SetVerifier) value = _roll(NO_VERIFIER);
+        if (kind == Kind.Eject) value = _roll(VALIDATORS);
+        else if (kind == Kind.SetVerifier) value = _roll(SPARE);
         else if (kind == Kind.UpgradeCore) value = _oneIn(2) ? 4 + value : _roll(6);
         else if (kind == Kind.SetTerm) (change.term, value) = _anyTerm();
         else if (kind == Kind.SetGuardian) value = uint160(value == 0 ? GUARDIAN : STRANGER);
-        else if (kind == Kind.SetStandby) value = _roll(NO_VERIFIER + 1);
+        else if (kind == Kind.SetStandby) value = _oneIn(4) ? NO_VERIFIER : _roll(SPARE);
         else if (kind == Kind.SetCouncil) value += uint160(COUNCIL);
         else if (kind == Kind.SetFork) value = block.timestamp + _roll(4 * GOVERNANCE_DELAY);
         change.value = uint128(value);
     }
 
+    function _changeOf(Kind kind, uint256 value) internal returns (Change memory change) {
+        change = _changeOf(kind);
+        change.value = uint128(value);
+    }
+
     function _anyKind() internal returns (Kind) {
         return Kind(_roll(uint256(type(Kind).max) + 1));
+    }
+
+    /// Owner and council give the standby no key of the provers, and leave the veto of a false root alone: with enough
+    /// provers they could take the money.
+    function _isPrudent(Change memory change) internal view returns (bool) {
+        if (change.kind != Kind.SetVerifier && change.kind != Kind.SetStandby) return true;
+        uint256 other = change.kind == Kind.SetVerifier ? _namedStandby : _verifier;
+        if (change.value != other && change.value <= ONE_GROUP && other <= ONE_GROUP) return false;
+        for (uint256 prover; prover < PROVERS; ++prover) {
+            if (_isHonest(prover) && _vetoes[prover] != 0 && !_isProverOf(change.value, prover)) return false;
+        }
+
+        return true;
     }
 
     function _targetOf(Change memory change) internal view returns (address) {
@@ -96,7 +112,6 @@ abstract contract Changes is RevocationActions {
 
     function _callOf(Change memory change) internal view returns (bytes memory) {
         (Kind kind, uint256 value) = (change.kind, change.value);
-        if (kind == Kind.Overrule) return abi.encodeCall(GovernanceModule.overrule, (_provers[value]));
         if (kind == Kind.SetAdmitted) return abi.encodeCall(GovernanceModule.setAdmitted, (STRANGER, value != 0));
         if (kind == Kind.SetSeats) return abi.encodeCall(ValidatorModule.setSeats, (STRANGER, value));
         if (kind == Kind.Eject) return abi.encodeCall(ValidatorModule.eject, (_validators[value].account));
@@ -121,23 +136,9 @@ abstract contract Changes is RevocationActions {
         return abi.encodeCall(Treasury.setFeeTerms, (Treasury.FeeTerms(100, 1, uint64(1 + value))));
     }
 
-    /// The other provers get a new challenge period for the proofs that the veto had stopped.
-    function _overrule(uint256 prover) private {
-        if (_mayVeto(prover)) _overruled = 1 << prover;
-        if (_vetoes[prover] == 0) return;
-        _reopenedUntil = block.timestamp + _terms[Term.ChallengePeriod];
-        for (uint256 i = _vetoes[prover] - 1; i < _proofs.length; ++i) {
-            if (_proofs[i].payableAt < _reopenedUntil) _proofs[i].payableAt = uint64(_reopenedUntil);
-        }
-
-        _vetoes[prover] = 0;
-        _exitsResumedAt = block.timestamp;
-        _count("vetoes overruled");
-    }
-
     function _checkEjection(uint256 v) private {
         _checkStake(v);
-        if (ValidatorModule(_rollup).activeCount() == _wereActive) return;
+        if (_activeCount() == _wereActive) return;
         _check(_wereActive > FLOOR, "an ejection went below the floor");
         _count("ejections");
     }
@@ -145,9 +146,15 @@ abstract contract Changes is RevocationActions {
     function _setVerifier(uint256 verifier) private {
         if (verifier == _namedStandby) _namedStandby = NO_VERIFIER;
         (_verifier, _standby, _isTakenOver) = (verifier, _namedStandby, false);
-        for (uint256 prover; prover < _provers.length; ++prover) {
-            if (!_isProverOf(verifier, prover)) _overruled &= ~(1 << prover);
+        uint256 dropped;
+        for (uint256 prover; prover < PROVERS; ++prover) {
+            if (_vetoes[prover] == 0 || _isProverOf(verifier, prover)) continue;
+            _vetoes[prover] = 0;
+            if (++dropped > 1) _manyDroppedAt = block.timestamp;
+            _count("vetoes dropped with their prover");
         }
+
+        _recount();
     }
 
     function _setStandby(uint256 standby) private {
@@ -165,7 +172,7 @@ abstract contract Changes is RevocationActions {
     }
 
     function _upgradePortal(uint256 code) private {
-        _hasShare = code == 0;
+        _isPortalNew = code == 0;
         _checkPayments();
         _count("portals upgraded");
     }

@@ -39,20 +39,11 @@ abstract contract Consensus is L2Model {
         State state;
     }
 
-    /// A view-change message.
-    struct SlotEntry {
-        uint64 slot;
-        uint64 unlockedFrom;
-    }
-
     /// A validator's slashing-protection database. Each field is the lowest slot that it may still sign.
     struct Protection {
         uint64 attestsFrom;
         uint64 votesFrom;
-        uint64 entersFrom;
         uint64 proposesFrom;
-        /// One more than the slot of its newest lock vote; zero if it knows of none.
-        uint64 unlockedFrom;
     }
 
     uint8 internal constant EXECUTED = 2;
@@ -60,7 +51,6 @@ abstract contract Consensus is L2Model {
 
     /// The first one stands for genesis.
     Proposal[] internal _proposals;
-    SlotEntry[][VALIDATORS] internal _entries;
     Protection[VALIDATORS] internal _protections;
     /// The newest proposal that a quorum has voted to lock.
     uint256 internal _locked;
@@ -75,28 +65,13 @@ abstract contract Consensus is L2Model {
         _offline = _oneIn(3) ? (1 << v) | (_oneIn(6) ? 1 << _roll(VALIDATORS) : 0) : 0;
         if (!_oneIn(4)) return;
         uint64 safe = uint64(_slot() + 2);
-        _protections[v] = Protection(safe, safe, safe, safe + 1, 0);
+        _protections[v] = Protection(safe, safe, safe + 1);
         _count("restores");
     }
 
     /// A lock vote that was delayed.
     function voteLate(bytes32 seed) external action(seed) {
         _vote(_recent(_proposals.length, 3));
-    }
-
-    /// Validators leave the slots before the current one. An entry leaves out attestations, and never a lock vote.
-    function changeView(bytes32 seed) external action(seed) {
-        uint64 slot = uint64(_slot());
-        _entries[DISHONEST].push(SlotEntry(slot, uint64(_roll(slot))));
-        for (uint256 v = DISHONEST + 1; v < VALIDATORS; ++v) {
-            Protection storage protection = _protections[v];
-            uint64 unlockedFrom = protection.unlockedFrom;
-            if (_has(_offline, v) || slot < protection.entersFrom || unlockedFrom == 0 || unlockedFrom > slot) continue;
-            _entries[v].push(SlotEntry(slot, unlockedFrom));
-            protection.entersFrom = slot + 1;
-            if (protection.attestsFrom < slot) protection.attestsFrom = slot;
-            if (protection.votesFrom < slot) protection.votesFrom = slot;
-        }
     }
 
     /// @param absent Bitmap of the validators that do not get the proposal.
@@ -126,7 +101,7 @@ abstract contract Consensus is L2Model {
             Protection storage protection = _protections[v];
             if (_has(absent, v) || (v != DISHONEST && slot < protection.votesFrom)) continue;
             p.voters |= uint8(1 << v);
-            protection.votesFrom = protection.unlockedFrom = slot + 1;
+            protection.votesFrom = slot + 1;
         }
 
         if (id > _locked && _isLocked(p)) _locked = id;
@@ -184,16 +159,6 @@ abstract contract Consensus is L2Model {
     function _publication(uint256 id, Blobs blobs) internal view returns (bytes memory) {
         bytes32 typeHash = keccak256("CheckpointPublication(uint64 slot,bytes32 payloadHash,bytes32 blobsHash)");
         return abi.encode(typeHash, _proposals[id].slot, _proposals[id].hash, _blobsHash(id, blobs));
-    }
-
-    function _append(
-        bytes memory signatures,
-        uint256 key,
-        bytes32 domain,
-        bytes memory fields
-    ) internal pure returns (bytes memory) {
-        (bytes32 r, bytes32 vs) = _sign(key, domain, fields);
-        return abi.encodePacked(signatures, r, vs);
     }
 
     function _blockHash(uint256 id) internal pure returns (bytes32) {

@@ -17,7 +17,6 @@ abstract contract EvidenceActions is PortalActions {
 
     uint8 private constant FLASHBLOCK = 1;
     uint8 private constant CHUNK_PROPOSAL = 2;
-    uint8 private constant CHECKPOINT_PROPOSAL = 3;
     uint8 private constant CHUNK_ATTESTATION = 4;
     uint8 private constant CHECKPOINT_ATTESTATION = 5;
     uint8 private constant PUBLICATION = 9;
@@ -51,27 +50,6 @@ abstract contract EvidenceActions is PortalActions {
         _check(keccak256(abi.encode(first.position)) == keccak256(abi.encode(second.position)), "two positions");
         _check(first.message.payloadHash != second.message.payloadHash, "one payload counted as a contradiction");
         _count("equivocations slashed");
-    }
-
-    /// Presents a lock vote or an attestation with a view-change message, mostly for a slot that the chain skipped.
-    function slashFalseEntry(bytes32 seed) external action(seed) {
-        uint256 v = _oneIn(3) ? DISHONEST : _roll(VALIDATORS);
-        if (_proven == 0 || _entries[v].length == 0) return;
-        uint256 id = _chain[_recent(_proven, 6) + 1].id;
-        if (!_oneIn(6)) {
-            while (id > 1 && _isOnChain(id)) --id;
-        }
-
-        Proposal storage p = _proposals[id];
-        bool hasVoted = _has(p.voters, v);
-        if (!hasVoted && !_has(p.attesters, v)) return;
-        SlotEntry memory entry = _entryNear(v, p.slot);
-        (bool done, uint256 reward) = _report(v, _falseEntry(id, v, hasVoted ? LOCKED : EXECUTED, entry));
-        if (!done) return;
-        _chargeOnce(v, abi.encode("entry", entry.unlockedFrom), Term.EquivocationPenalty, reward);
-        _check(hasVoted && entry.unlockedFrom <= p.slot && p.slot < entry.slot, "a true entry was slashed");
-        _check(!_isOnChain(id), "an entry was slashed for a checkpoint that the chain has");
-        _count("false entries slashed");
     }
 
     /// Presents a signature of the called checkpoint's data, by the proposer that passed it by if it made one.
@@ -124,26 +102,6 @@ abstract contract EvidenceActions is PortalActions {
         _charged[keccak256(fault)] = true;
     }
 
-    /// One of the first entries after a slot, or the last one before it.
-    function _entryNear(uint256 v, uint256 slot) private returns (SlotEntry memory) {
-        SlotEntry[] storage entries = _entries[v];
-        uint256 index = entries.length - 1;
-        while (index != 0 && entries[index].slot > slot) --index;
-        index += _roll(3);
-        return entries[index < entries.length ? index : entries.length - 1];
-    }
-
-    function _falseEntry(uint256 id, uint256 v, uint8 kind, SlotEntry memory e) private view returns (bytes memory) {
-        Faults.SignedMessage memory vote;
-        vote.payloadHash = _proposals[id].hash;
-        (vote.r, vote.vs) = _signAs(v, "CheckpointAttestation", _attestation(id, kind));
-        bytes memory data = abi.encode(keccak256("SlotEntry(uint64 slot,uint64 unlockedFrom)"), e.slot, e.unlockedFrom);
-        (bytes32 r, bytes32 vs) = _signAs(v, "SlotEntry", data);
-        uint64 slot = _proposals[id].slot;
-        data = abi.encodeCall(FaultJudge.slashFalseEntry, (slot, vote, e.slot, e.unlockedFrom, r, vs, _gapAt(slot)));
-        return abi.encodeCall(EvidenceModule.slash, (data));
-    }
-
     function _skippedCommit(
         uint256 v,
         uint64 slot,
@@ -160,18 +118,12 @@ abstract contract EvidenceActions is PortalActions {
         return abi.encodeCall(EvidenceModule.slash, (data));
     }
 
-    function _gapAt(uint256 slot) private view returns (Faults.Gap memory) {
-        uint256 number = _proven - 1;
-        while (number != 0 && _proposalAt(number).slot >= slot) --number;
-        return Faults.Gap(number, _checkpoint(number), _checkpoint(number + 1));
-    }
-
     /// One of the messages that a validator has signed for a proposal; without a signature if it has not signed it.
     function _signed(uint256 id, uint256 v, uint256 choice) private view returns (Signed memory s) {
         Proposal storage p = _proposals[id];
         s.position.slot = p.slot;
         s.message.payloadHash = p.hash;
-        uint256 kind = choice % (p.proposer == v ? 7 : 3);
+        uint256 kind = choice % (p.proposer == v ? 6 : 3);
         if (kind < 2) {
             if (!_has(kind == 0 ? p.attesters : p.voters, v)) return s;
             (s.position.kind, s.position.attestationKind) = (CHECKPOINT_ATTESTATION, kind == 0 ? EXECUTED : LOCKED);
@@ -181,19 +133,15 @@ abstract contract EvidenceActions is PortalActions {
                 _attestation(id, s.position.attestationKind)
             );
         } else if (kind == 3) {
-            s.position.kind = CHECKPOINT_PROPOSAL;
-            bytes32 typeHash = keccak256("CheckpointProposal(uint64 slot,bytes32 payloadHash)");
-            (s.message.r, s.message.vs) = _signAs(v, "CheckpointProposal", abi.encode(typeHash, p.slot, p.hash));
-        } else if (kind == 4) {
             if (p.published == Blobs.None) return s;
             // A proposer may publish the locked blobs late, after others in its window.
             Blobs blobs = _has(choice, 8) && _isLocked(p) ? Blobs.Locked : p.published;
             (s.position.kind, s.message.blobsHash) = (PUBLICATION, _blobsHash(id, blobs));
             (s.message.r, s.message.vs) = _signAs(v, "CheckpointPublication", _publication(id, blobs));
         } else if (kind != 2 || _has(p.attesters, v)) {
-            s.position.kind = kind == 2 ? CHUNK_ATTESTATION : (kind == 5 ? CHUNK_PROPOSAL : FLASHBLOCK);
+            s.position.kind = kind == 2 ? CHUNK_ATTESTATION : (kind == 4 ? CHUNK_PROPOSAL : FLASHBLOCK);
             s.position.chunk = _has(choice, 8) ? 1 : 0;
-            if (kind == 6 && _has(choice, 9)) s.position.index = 1;
+            if (kind == 5 && _has(choice, 9)) s.position.index = 1;
             if (kind == 2) s.position.producer = _validators[p.proposer].account;
             s.message.payloadHash = keccak256(abi.encode(p.hash, s.position.chunk, s.position.index));
             (s.message.r, s.message.vs) = _signChunk(v, s.position, s.message.payloadHash);

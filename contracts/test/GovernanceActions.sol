@@ -24,7 +24,7 @@ abstract contract GovernanceActions is Changes {
     uint256 private _mendedAt;
 
     function schedule(bytes32 seed) external action(seed) {
-        Kind kind = _oneIn(3) ? (_oneIn(2) ? Kind.SetTerm : Kind.Overrule) : _anyKind();
+        Kind kind = _oneIn(5) ? Kind.SetTerm : _anyKind();
         uint256 delay = _oneIn(4) ? _roll(GOVERNANCE_DELAY) : GOVERNANCE_DELAY;
         _schedule(_changeOf(kind), _oneIn(8) ? STRANGER : OWNER, delay);
     }
@@ -37,29 +37,15 @@ abstract contract GovernanceActions is Changes {
         if (_changes.length == 0) return;
         uint256 index = _roll(_changes.length);
         if (_oneIn(2)) index = _roll(index + 1);
-        Change storage change = _changes[index];
-        // One overrule is all that a verifier allows, so it mostly waits for a veto.
-        if (change.kind != Kind.Overrule || _vetoes[change.value] != 0 || _oneIn(8)) _executeChange(index);
+        _executeChange(index);
     }
 
     /// The council, or one that was replaced, tries changes at any time.
     function mendByCouncil(bytes32 seed) external action(seed) {
         for (uint256 left = _mayCouncilAct() ? 3 : 1; left != 0; --left) {
-            // An overrule is rare, so that vetoes stand for a while.
-            Kind kind = _oneIn(4) ? _anyKind() : Kind(1 + _roll(uint256(Kind.UpgradePortal)));
+            Kind kind = _oneIn(4) ? _anyKind() : Kind(_roll(uint256(Kind.UpgradePortal) + 1));
             _changeAsCouncil(_changeOf(kind), _oneIn(8) ? COUNCIL : _council);
         }
-    }
-
-    /// Late in a run, a veto stands until the chain could end. Its overrule then races with the end, and with
-    /// a revocation under another veto.
-    function overruleLate(bytes32 seed) external action(seed) {
-        Change memory change = _changeOf(Kind.Overrule);
-        if (_slot() <= 75 || _vetoes[change.value] == 0) return;
-        _warp(block.timestamp + CLOSE_DELAY);
-        if (!_changeAsCouncil(change, _council)) return;
-        if (!_close()) _count("closes after overrule rejected");
-        _revoke(_lastPaying());
     }
 
     function bypassGovernor(bytes32 seed) external action(seed) {
@@ -79,15 +65,17 @@ abstract contract GovernanceActions is Changes {
         _tryAs(STRANGER, _governor, 0, _tokenHook(_roll(3)));
     }
 
-    /// The owner makes room for an overrule, schedules it, and waits for it.
-    function _overruleByOwner(Change memory change) internal returns (bool) {
-        for (uint256 i; i < _changes.length; ++i) {
-            if (_changes[i].isOpen && _cancel(i, OWNER)) break;
+    /// The owner cancels all changes, and schedules these.
+    /// @return first The index of the first one.
+    function _scheduleAnew(Change[] memory changes) internal returns (uint256 first) {
+        first = _changes.length;
+        for (uint256 i; i < first; ++i) {
+            if (_changes[i].isOpen) _cancel(i, OWNER);
         }
 
-        if (!_schedule(change, OWNER, GOVERNANCE_DELAY)) return false;
-        _warp(block.timestamp + GOVERNANCE_DELAY);
-        return _executeChange(_changes.length - 1);
+        for (uint256 i; i < changes.length; ++i) {
+            _check(_schedule(changes[i], OWNER, GOVERNANCE_DELAY), "the owner cannot schedule a change");
+        }
     }
 
     /// The owner schedules other code or provers, and then the council mends the chain.
@@ -107,7 +95,7 @@ abstract contract GovernanceActions is Changes {
     }
 
     function _changeAsCouncil(Change memory change, address sender) internal returns (bool) {
-        if (!_tryChange(sender, _targetOf(change), _callOf(change))) return false;
+        if (!_isPrudent(change) || !_tryChange(sender, _targetOf(change), _callOf(change))) return false;
         _check(sender == _council, "a council acted that was replaced");
         _check(_mayCouncilAct(), "the council acted on a chain without trouble");
         _check(change.kind <= Kind.UpgradePortal, "the council made a change that mends nothing");
@@ -126,7 +114,10 @@ abstract contract GovernanceActions is Changes {
         _check(address(ProofModule(_rollup).verifier()) == _verifiers[_verifier], "the verifier changed by itself");
         (IProofVerifier standby, , , ) = ProofModule(_rollup).standby();
         _check(address(standby) == _verifiers[_standby], "the standby changed by itself");
-        _check(GovernanceModule(_rollup).usersCanLeave() == _canUsersLeave(), "the exit window is not the model's");
+        bool canLeave = GovernanceModule(_rollup).usersCanLeave();
+        bool mayWait = !canLeave && block.timestamp <= _manyDroppedAt + _timeToLeave();
+        _check(canLeave == _canUsersLeave() || mayWait, "the exit window is not the model's");
+        _checkVetoes();
     }
 
     function _schedule(Change memory change, address sender, uint256 delay) private returns (bool) {
@@ -147,15 +138,14 @@ abstract contract GovernanceActions is Changes {
         return true;
     }
 
-    function _executeChange(uint256 index) private returns (bool) {
+    function _executeChange(uint256 index) internal returns (bool) {
         Change memory change = _changes[index];
         bytes memory data = _callOf(change);
         data = abi.encodeCall(Governor.execute, (_targetOf(change), 0, data, 0, bytes32(index)));
-        if (!_tryChange(STRANGER, _governor, data)) return false;
+        if (!_isPrudent(change) || !_tryChange(STRANGER, _governor, data)) return false;
         _check(change.isOpen, "a change ran twice, or after it was cancelled");
         _check(block.timestamp >= change.scheduledAt + GOVERNANCE_DELAY, "a change took effect before its delay");
         _check(!_isClosed || change.kind >= Kind.SetPayee, "a change took effect after the end of the chain");
-        _check(change.kind != Kind.Overrule || _overruled == 0, "two provers of one verifier were overruled");
         if (change.kind > Kind.Eject && change.kind < Kind.SetPayee) _checkExitWindow(change.scheduledAt);
         _check(!_replaces(change.kind) || change.scheduledAt > _mendedAt, "an older change undid a mend");
         _changes[index].isOpen = false;

@@ -2,10 +2,10 @@
 pragma solidity 0.8.37;
 
 import {BridgeHandler} from "./BridgeHandler.sol";
-import {Recovery} from "./Recovery.sol";
+import {OneKey} from "./OneKey.sol";
 
 /// All actions on one rollup. An action reverts only where the contracts accept what the model forbids.
-contract Handler is Recovery {
+contract Handler is OneKey {
     BridgeHandler private _bridges;
 
     function setBridges(BridgeHandler bridges) external {

@@ -29,6 +29,7 @@ interface IVm {
     function writeLine(string calldata path, string calldata line) external;
     function parseJsonBytes(string calldata json, string calldata key) external pure returns (bytes memory);
     function toString(uint256 value) external pure returns (string memory);
+    function toString(bytes calldata value) external pure returns (string memory);
 }
 
 IVm constant VM = IVm(address(uint160(uint256(keccak256("hevm cheat code")))));

@@ -30,7 +30,6 @@ contract Invariants {
         _add(h.proveWithdrawal.selector, 4);
         _add(h.execute.selector, 4);
         _add(h.callForCheckpoint.selector, 4);
-        _add(h.slashFalseEntry.selector, 4);
         _add(h.passTime.selector, 3);
         _add(h.postLate.selector, 3);
         _add(h.proposeOutput.selector, 3);
@@ -38,13 +37,13 @@ contract Invariants {
         _add(h.liftVeto.selector, 3);
         _add(h.withdrawStake.selector, 3);
         _add(h.invalidate.selector, 2);
-        _add(h.changeView.selector, 2);
         _add(h.outage.selector, 2);
         _add(h.schedule.selector, 3);
         _add(h.claimBalance.selector, 3);
         _add(h.refundDeposit.selector, 2);
         _add(h.close.selector, 2);
-        _add(h.veto.selector, 2);
+        _add(h.veto.selector, 3);
+        _add(h.judgeProof.selector, 2);
         _add(h.vetoBelowPayment.selector, 2);
         _add(h.slashWithholding.selector, 2);
         _add(h.proposeBatch.selector, 2);
@@ -70,7 +69,7 @@ contract Invariants {
         _add(h.mend.selector, 1);
         _add(h.slashSkippedCommit.selector, 1);
         _add(h.proverOutage.selector, 1);
-        _add(h.overruleLate.selector, 1);
+        _add(h.haltL1.selector, 1);
         _add(h.revokeProofs.selector, 1);
         _add(h.outlastVeto.selector, 1);
         _add(h.warmRing.selector, 1);
@@ -78,6 +77,7 @@ contract Invariants {
         _add(h.distribute.selector, 1);
         _add(h.claimReward.selector, 1);
         _add(h.tryRecovery.selector, 1);
+        _add(h.tryOneKey.selector, 1);
     }
 
     /// Forge calls this after each run. It forgets the state of a run, so the counts go to a file that run.mjs adds up.

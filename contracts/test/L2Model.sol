@@ -52,7 +52,6 @@ abstract contract L2Model is ValidatorActions {
     Withdrawal[WITHDRAWALS] internal _withdrawals;
     /// Wei.
     uint256 internal _deposited;
-    bool internal _isClosed;
     mapping(uint256 => bytes32) private _storageRoots;
     /// Hashes of account leaves, by the account and its balance or withdrawals.
     mapping(uint256 => bytes32) private _leafHashes;

@@ -12,14 +12,10 @@ abstract contract PortalActions is ProofActions {
         /// Of the checkpoint; zero while the withdrawal is not proven.
         uint64 number;
         uint64 time;
-        /// Whether code with a daily share has taken the proof.
-        bool isCounted;
     }
 
     /// False while the portal has the code of version 3.
-    bool internal _hasShare = true;
-    /// When a tenth of the portal can leave again before the long challenge period is over.
-    uint256 private _shareWholeAt;
+    bool internal _isPortalNew = true;
     /// The proposal of each index that an output ever had.
     uint256[] private _outputs;
     /// The index of the output that came last. Those above it are deleted.
@@ -118,6 +114,7 @@ abstract contract PortalActions is ProofActions {
         uint256 held = _portal.balance;
         _check(_deposited + _donated == _paidOut + held, "the portal's ether in is not ether out plus ether held");
         (bool isEnded, uint256 last) = ProofModule(_rollup).ended();
+        _check(_finalized == 0 || last >= _proofs[_finalized - 1].to, "a finalized checkpoint is held");
         _check(isEnded == _isClosed && last == _lastPaying(), "the chain would end at a wrong checkpoint");
         _checkOutputs();
     }
@@ -188,9 +185,9 @@ abstract contract PortalActions is ProofActions {
         _check(_has(recorded, index), "a withdrawal was proven that is not in the state");
         _check(_isOnChain(id), "a withdrawal was proven against a revoked output");
         ProvenWithdrawal memory first = _provenWithdrawals[index];
-        bool keepsDelay = _hasShare && first.number != 0 && !_has(_revoked, index) && first.number <= _lastPaying();
-        uint64 time = keepsDelay ? first.time : uint64(block.timestamp);
-        _provenWithdrawals[index] = ProvenWithdrawal(p.number, time, _hasShare);
+        bool isPayable = first.number != 0 && !_has(_revoked, index) && first.number <= _lastPaying();
+        uint64 time = _isPortalNew && isPayable ? first.time : uint64(block.timestamp);
+        _provenWithdrawals[index] = ProvenWithdrawal(p.number, time);
         _everProven |= 1 << index;
         if (_has(_revoked, index)) _count("revoked withdrawals proven again");
         _revoked &= ~(1 << index);
@@ -212,7 +209,7 @@ abstract contract PortalActions is ProofActions {
     /// A refusal counts only where the new chain's checkpoint of that number would pay.
     function _countRevokedPayment(uint256 number) private {
         if (number > _lastPaying() || block.timestamp < _pausedUntil) return;
-        if (block.timestamp >= _proofs[_proofOf(number)].longChallengeUntil) _count("revoked payments rejected");
+        if (_isPast(_proofs[_proofOf(number)].payableAt)) _count("revoked payments rejected");
     }
 
     /// No output comes back when the new chain reaches its number.
@@ -240,11 +237,6 @@ abstract contract PortalActions is ProofActions {
         _everPaid |= 1 << index;
         _recordPayment(proven.number, amount, _withdrawals[index].value);
         if (_revocations.length != 0 && proven.number > _revocations[0].kept) _count("withdrawals of a new chain paid");
-        if (!_hasShare || !proven.isCounted || block.timestamp >= _proofs[_proofOf(proven.number)].longChallengeUntil)
-            return;
-        if (_shareWholeAt < block.timestamp) _shareWholeAt = block.timestamp;
-        if (amount > 1 gwei) _shareWholeAt += ((amount - 1 gwei) * 10 days) / (_portal.balance + amount);
-        _check(_shareWholeAt <= block.timestamp + 1 days, "more than the daily share left before the long period");
     }
 
     function _claim(uint256 user, uint256 number) private returns (bool) {

@@ -18,28 +18,15 @@ abstract contract Recovery is GovernanceActions {
     error Recovered(bytes32 outcome);
 
     /// Enough for an exit, a new registration, a prune and a take-over, one after the other.
-    uint256 private constant MOST_SLOTS = 120;
-    uint256 private constant USER = 1;
+    uint256 internal constant MOST_SLOTS = 120;
+    uint256 internal constant USER = 1;
     bytes32 private constant EARLY = "recoveries in the short period";
 
-    /// Runs a recovery, and leaves the state as it was.
-    function tryRecovery(bytes32 seed) external action(seed) {
-        if (_isClosed) return;
-        (uint256 time, uint256 number) = (block.timestamp, block.number);
-        // solhint-disable-next-line avoid-low-level-calls
-        (, bytes memory answer) = address(this).call(abi.encodeCall(this.recover, ()));
-        bytes32 outcome;
-        bool hasRecovered = bytes4(answer) == Recovered.selector;
-        assembly ("memory-safe") {
-            if iszero(hasRecovered) {
-                revert(add(answer, 32), mload(answer))
-            }
-            outcome := mload(add(answer, 36))
-        }
+    /// The validator that does not help; VALIDATORS for none.
+    uint256 internal _faulty = DISHONEST;
 
-        VM.warp(time);
-        VM.roll(number);
-        _count(outcome);
+    function tryRecovery(bytes32 seed) external action(seed) {
+        _rehearse(abi.encodeCall(this.recover, ()));
     }
 
     /// Always reverts: with Recovered, or with the rule that is broken.
@@ -47,13 +34,13 @@ abstract contract Recovery is GovernanceActions {
         _isRecovering = true;
         _warp(block.timestamp + 1);
         if (_mayCouncilAct() && _oneIn(2)) _mendAfterSchedule();
-        bytes32 outcome = _firstFalse == 0 ? _liftVetoes(_proofs.length) : _revokeFalseProof();
+        bytes32 outcome = _firstFalse == 0 ? bytes32("recoveries") : _revokeFalseProof();
         // The provers may be lost for good.
         bool byStandby = _standby != NO_VERIFIER && _oneIn(6);
         bool isUnanimous = !byStandby && _oneIn(3);
-        _proveNewState(byStandby, isUnanimous ? ALL_PROVERS : ALL_PROVERS - 1);
-        _check(_proposeOutput(_proven), "no recovery: the new state gets no output");
-        _check(_prove(FRESH, Portal(payable(_portal)).nextOutputIndex() - 1), "no recovery: no withdrawal is proven");
+        _proveNewState(true, byStandby, isUnanimous ? ALL_PROVERS : ENOUGH);
+        if (_isVetoed()) outcome = _freeProofs(byStandby);
+        _proveWithdrawal();
         if (isUnanimous) {
             _warp(block.timestamp + _terms[Term.ShortChallengePeriod] + WITHDRAWAL_DELAY);
             if (_finalize(FRESH)) revert Recovered(outcome == "recoveries" ? EARLY : outcome);
@@ -71,82 +58,111 @@ abstract contract Recovery is GovernanceActions {
         _isRecovering = true;
         _warp(block.timestamp + CLOSE_DELAY);
         if (_isRevocable() && _oneIn(2)) {
-            _waitAndRevoke();
+            _revokeHeld(_vetoFinalAt());
             if (!_oneIn(3)) {
-                _proveNewState(false, ALL_PROVERS - 1);
+                _proveNewState(true, false, ENOUGH);
                 _proveAtTip();
-                _veto(HONEST_PROVER, _proven);
+                _veto(_proverAt(_verifier, HONEST_PLACE), _proven);
             }
         }
 
         _withdrawEverything();
     }
 
-    function _revokeFalseProof() private returns (bytes32) {
-        _warp(block.timestamp + CLOSE_DELAY);
+    /// Makes a call that ends in Recovered, and leaves the state as it was.
+    function _rehearse(bytes memory data) internal {
+        if (_isClosed) return;
+        (uint256 time, uint256 number) = (block.timestamp, block.number);
+        // solhint-disable-next-line avoid-low-level-calls
+        (, bytes memory answer) = address(this).call(data);
+        bytes32 outcome;
+        bool hasRecovered = bytes4(answer) == Recovered.selector;
+        assembly ("memory-safe") {
+            if iszero(hasRecovered) {
+                revert(add(answer, 32), mload(answer))
+            }
+            outcome := mload(add(answer, 36))
+        }
+
+        VM.warp(time);
+        VM.roll(number);
+        _count(outcome);
+    }
+
+    /// The standby upholds what is true, and mostly refutes the first false proof. Else the close delay passes.
+    function _revokeFalseProof() internal returns (bytes32) {
+        _reach(_falsePayableAt);
         (, bool mayAct) = GovernanceModule(_rollup).council();
         _check(mayAct, "no recovery: the council cannot act after a false proof");
-        // A veto without a cause may hide a good proof that the chain can go back to.
-        if (!_isRevocable()) _liftVetoes(_proofOf(_firstFalse));
+        uint256 index = _proofOf(_firstFalse);
+        bool hasStandby = _standby != NO_VERIFIER;
+        if (hasStandby && _paying < index) _judge(index - 1, true, _standby, ENOUGH);
         if (!_isRevocable()) {
-            _warp(block.timestamp + CLOSE_DELAY);
+            _reach(_vetoFinalAt());
             _revoke(_lastPaying());
             _waitAndClose();
             revert Recovered("no second revocation");
         }
 
-        _waitAndRevoke();
-        return "recoveries by a revocation";
+        bool isRefuted = hasStandby && _paying == index && !_oneIn(3) && _judge(index, false, _standby, ENOUGH);
+        _revokeHeld(isRefuted ? _now() : _vetoFinalAt());
+        return isRefuted ? bytes32("recoveries by a refutation") : bytes32("recoveries by a revocation");
+    }
+
+    /// Gets a state proven that has a new deposit.
+    /// @param withdraws Whether it has the new withdrawal too.
+    /// @param signers Bitmap of the provers' places.
+    function _proveNewState(bool withdraws, bool byStandby, uint256 signers) internal {
+        _check(_deposit(USER, 1 ether), "no recovery: a deposit is refused");
+        (uint256 deposits, uint256 provers) = (_deposits.length, byStandby ? _standby : _verifier);
+        for (uint256 slots; _proposalAt(_proven).state.deposits < deposits; ++slots) {
+            _check(slots < MOST_SLOTS, "no recovery: no new checkpoint gets proven");
+            _nextTurn();
+            _beginSlot();
+            bool isPosted = _lastGood() == _tip() && _proposalAt(_tip()).state.deposits >= deposits;
+            if (isPosted || _postNewState(withdraws, provers, signers))
+                _submitProof(_pending, _proposalAt(_pending).attesters, provers, signers);
+        }
+    }
+
+    /// What else happens in a slot of a recovery.
+    function _beginSlot() internal virtual;
+
+    function _proveWithdrawal() internal {
+        _check(_proposeOutput(_proven), "no recovery: the new state gets no output");
+        _check(_prove(FRESH, Portal(payable(_portal)).nextOutputIndex() - 1), "no recovery: no withdrawal is proven");
+    }
+
+    function _registerAll() internal {
+        for (uint256 v; v < VALIDATORS; ++v) {
+            if (v == _faulty) continue;
+            _withdrawStake(v);
+            if (_validators[v].deposit == 0) _register(v, address(this), _terms[Term.Stake]);
+        }
     }
 
     /// Version 3's portal cannot delete its outputs, so the council replaces it first.
-    function _waitAndRevoke() private {
-        if (!_hasShare) {
-            Change memory change;
-            change.kind = Kind.UpgradePortal;
-            _check(_changeAsCouncil(change, _council), "no recovery: the old portal stays");
-        }
-
-        if (block.timestamp < _vetoFinalAt()) _warp(_vetoFinalAt());
-        if (block.timestamp < _reopenedUntil) _warp(_reopenedUntil);
+    function _revokeHeld(Moment memory due) private {
+        if (!_isPortalNew)
+            _check(_changeAsCouncil(_changeOf(Kind.UpgradePortal, 0), _council), "no recovery: the old portal stays");
+        _reach(due);
         _check(_revoke(_lastPaying()), "no recovery: a vetoed proof is not revoked");
+        _warp(block.timestamp + 1);
     }
 
-    /// Gets a state with the new withdrawal proven.
-    /// @param signers Bitmap of the provers' places.
-    function _proveNewState(bool byStandby, uint256 signers) private {
-        _check(_deposit(USER, 1 ether), "no recovery: a deposit is refused");
-        for (uint256 slots; !_hasWithdrawal(_proven); ++slots) {
-            _check(slots < MOST_SLOTS, "no recovery: no new checkpoint gets proven");
-            _advance(byStandby, signers);
-        }
+    /// The standby decides a lone veto without a cause. Against more, the council names other provers.
+    function _freeProofs(bool isStandbyLost) private returns (bytes32) {
+        uint256 last = _proofs.length - 1;
+        bool isJudged = _standby != NO_VERIFIER && !isStandbyLost && _vetoesUpTo(last) == 1;
+        if (isJudged) _judge(last, true, _standby, ENOUGH);
+        else _changeAsCouncil(_changeOf(Kind.SetVerifier, SPARE), _council);
+        _check(!_isVetoed(), "no recovery: a veto without a cause stays");
+        return isJudged ? bytes32("recoveries by a verdict") : bytes32("recoveries by the council");
     }
 
-    /// The owner can overrule one prover of a verifier, and the council any.
-    /// @param good The number of proofs that must pay afterwards.
-    function _liftVetoes(uint256 good) private returns (bytes32 outcome) {
-        outcome = "recoveries";
-        while (_paying() < good) {
-            Change memory change = _changeOf(Kind.Overrule);
-            bool byOwner = _overruled == 0 && _mayVeto(change.value) && _oneIn(2);
-            _check(
-                byOwner ? _overruleByOwner(change) : _changeAsCouncil(change, _council),
-                "no recovery: a veto without a cause stays"
-            );
-            outcome = byOwner ? bytes32("recoveries by the owner") : bytes32("recoveries by the council");
-        }
-    }
-
-    /// What the honest parties do in one slot.
-    /// @param signers Bitmap of the provers' places.
-    function _advance(bool byStandby, uint256 signers) private {
-        _nextTurn();
-        if (!_hasWithdrawal(_tip()) && !_postWithdrawal(byStandby)) return;
-        _submitProof(_pending, _proposalAt(_pending).attesters, byStandby ? _standby : _verifier, signers);
-    }
-
-    /// Locks and posts a checkpoint with the new withdrawal, above the last one that is good.
-    function _postWithdrawal(bool byStandby) private returns (bool) {
+    /// Locks and posts a checkpoint with all deposits, above the last one that is good.
+    /// @param provers The verifier whose provers object to a wrong checkpoint.
+    function _postNewState(bool withdraws, uint256 provers, uint256 signers) private returns (bool) {
         uint8 honest = _honestMembers();
         if (!_isQuorum(honest, _slot())) {
             _registerAll();
@@ -154,34 +170,28 @@ abstract contract Recovery is GovernanceActions {
         }
 
         uint256 good = _lastGood();
-        if (good != _tip() && byStandby && !_isStandbyDue()) return false;
-        State memory state = _proposalAt(good).state;
-        _consume(state, _deposits.length);
-        state.balances[USER] -= _withdrawalAt(FRESH, USER, 1 ether).value;
-        state.withdrawals |= uint16(1 << FRESH);
-        uint256 id = _addProposal(_chain[good].id, state, true, 1);
+        if (good != _tip() && provers != _verifier && !_isStandbyDue()) return false;
+        uint256 id = _addProposal(_chain[good].id, _stateAfter(good, withdraws), true, 1);
         _proposals[id].attesters = _proposals[id].voters = honest;
-        _check(
-            good == _tip() || _drop(good + 1, id, byStandby ? _standby : _verifier, ALL_PROVERS - 1),
-            "no recovery: a wrong checkpoint stays"
-        );
+        _check(good == _tip() || _drop(good + 1, id, provers, signers), "no recovery: a wrong checkpoint stays");
         if (_postLate(id, Blobs.Locked)) return true;
         _check(_slot() <= _calledUntil, "no recovery: a call or the ring keeps a locked checkpoint out");
         return false;
     }
 
-    function _registerAll() private {
-        for (uint256 v = DISHONEST + 1; v < VALIDATORS; ++v) {
-            _withdrawStake(v);
-            if (_validators[v].deposit == 0) _register(v, address(this), _terms[Term.Stake]);
-        }
+    function _stateAfter(uint256 number, bool withdraws) private returns (State memory state) {
+        state = _proposalAt(number).state;
+        _consume(state, _deposits.length);
+        if (!withdraws || _has(state.withdrawals, FRESH)) return state;
+        state.balances[USER] -= _withdrawalAt(FRESH, USER, 1 ether).value;
+        state.withdrawals |= uint16(1 << FRESH);
     }
 
     /// Bitmap of validators, of the current committee.
     function _honestMembers() private view returns (uint8 honest) {
         bytes memory members = _committeeOf(_slot()).members;
         for (uint256 i; i < members.length; ++i) {
-            if (uint8(members[i]) != DISHONEST) honest |= uint8(1 << uint8(members[i]));
+            if (uint8(members[i]) != _faulty) honest |= uint8(1 << uint8(members[i]));
         }
     }
 
@@ -192,9 +202,5 @@ abstract contract Recovery is GovernanceActions {
             if (_proposalAt(number).state.isFalse || _chain[number].blobs > Blobs.Repacked) break;
             if (!_chain[number].isInside) good = number;
         }
-    }
-
-    function _hasWithdrawal(uint256 number) private view returns (bool) {
-        return _has(_proposalAt(number).state.withdrawals, FRESH);
     }
 }

@@ -63,7 +63,7 @@ abstract contract RepairActions is InvalidationActions {
             p.parent == _chain[number - 1].id && p.slot >= _proposalAt(entry).slot && rival != _chain[entry].id,
             "a checkpoint was dropped that the committee had not given up"
         );
-        _check(_popCount(ALL_PROVERS & ~objectors) < THRESHOLD, "a checkpoint was dropped that provers could prove");
+        _check(_isDecisive(signedFor, objectors), "a checkpoint was dropped that provers could prove");
         _pending = number - 1;
         _count(entry == number ? bytes32("drops") : bytes32("batches dropped"));
         return true;
@@ -82,7 +82,7 @@ abstract contract RepairActions is InvalidationActions {
         );
         if (!_try(_rollup, data)) return false;
         _check(number > _proven && !_chain[number - 1].isInside, "a roll-back cut a proof or a batch");
-        _check(_popCount(ALL_PROVERS & ~objectors) < THRESHOLD, "a checkpoint was dropped that provers could prove");
+        _check(_isDecisive(_verifier, objectors), "a checkpoint was dropped that provers could prove");
         return _isQuorum(_votes[statement] |= uint256(bytes32(votes.signatures)), _proposalAt(entry).slot);
     }
 
@@ -121,7 +121,6 @@ abstract contract RepairActions is InvalidationActions {
     }
 
     function _dropStatement(uint256 number, uint256 entry) private view returns (bytes32) {
-        bytes32 kept = keccak256(abi.encode(_checkpoint(entry)));
-        return keccak256(abi.encode(keccak256("drop"), block.chainid, _rollup, number, kept));
+        return _statement("drop", number, entry);
     }
 }

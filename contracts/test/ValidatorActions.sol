@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
+import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
+import {RollupStorage} from "../src/RollupStorage.sol";
 import {Term} from "../src/Term.sol";
 import {ValidatorModule} from "../src/ValidatorModule.sol";
 import {Deployment} from "./Deployment.sol";
@@ -15,6 +17,8 @@ abstract contract ValidatorActions is Deployment {
         uint256 stake;
         /// Up to this epoch it answers for a committee that it was drawn for.
         uint256 liableUntil;
+        /// When its withdrawer last gave notice; zero for never.
+        uint256 noticeAt;
     }
 
     struct Committee {
@@ -27,13 +31,17 @@ abstract contract ValidatorActions is Deployment {
 
     uint256 internal constant VALIDATORS = 6;
     uint256 internal constant DISHONEST = 0;
-    uint256 internal constant VALIDATOR_KEYS = 100;
 
     Validator[VALIDATORS] internal _validators;
     mapping(uint256 => Committee) internal _committees;
     /// Bitmap of the validators that sign nothing now.
     uint256 internal _offline;
     uint256 internal _epochsSetUp;
+    /// Whether the chain has ever had a checkpoint, and whether it has ended.
+    bool internal _hasStarted;
+    bool internal _isClosed;
+    /// The floor, or what exits after a notice have left.
+    uint256 private _fewestActive;
     /// What governance allows the stranger as a payer. The handler itself is on the allow-list.
     bool internal _isStrangerAdmitted;
     uint256 internal _strangerSeats = 1;
@@ -58,6 +66,7 @@ abstract contract ValidatorActions is Deployment {
             if (v != VALIDATORS - 1) _register(v, address(this), _terms[Term.Stake]);
         }
 
+        _fewestActive = FLOOR;
         VM.warp(GENESIS);
     }
 
@@ -69,12 +78,15 @@ abstract contract ValidatorActions is Deployment {
     }
 
     function requestExit(bytes32 seed) external action(seed) {
-        if (!_canSpareOne()) return;
-        address sender = _oneIn(4) ? STRANGER : address(_payee);
-        address account = _validators[_roll(VALIDATORS)].account;
-        if (!_tryAs(sender, _rollup, 0, abi.encodeCall(ValidatorModule.requestExit, (account)))) return;
-        _check(sender != STRANGER, "a stranger began a validator's exit");
-        _count("exits");
+        uint256 first = _roll(VALIDATORS);
+        // Sometimes the withdrawer takes all validators out, and at the floor it insists.
+        if (_oneIn(_activeCount() > FLOOR ? 30 : 2)) {
+            for (uint256 i; i < VALIDATORS && (i == 0 || _activeCount() >= FLOOR); ++i) {
+                _requestExit((first + i) % VALIDATORS, address(_payee));
+            }
+        } else if (_canSpareOne()) {
+            _requestExit(first, _oneIn(4) ? STRANGER : address(_payee));
+        }
     }
 
     function withdrawStake(bytes32 seed) external action(seed) {
@@ -108,6 +120,29 @@ abstract contract ValidatorActions is Deployment {
         _setUpEpoch();
     }
 
+    function _requestExit(uint256 v, address sender) internal {
+        Validator storage validator = _validators[v];
+        uint256 before = _activeCount();
+        if (!_tryAs(sender, _rollup, 0, abi.encodeCall(ValidatorModule.requestExit, (validator.account)))) return;
+        _check(sender != STRANGER, "a stranger began a validator's exit");
+        bool needsNotice = before <= FLOOR && _hasStarted && !_isClosed;
+        if (_activeCount() == before) {
+            _check(needsNotice, "an exit had to wait that harms no chain");
+            validator.noticeAt = block.timestamp;
+            _count("notices");
+            return;
+        }
+
+        if (needsNotice) {
+            uint256 waited = validator.noticeAt == 0 ? 0 : block.timestamp - validator.noticeAt;
+            _check(waited >= GOVERNANCE_DELAY, "an exit went below the floor faster than the governance delay");
+            _check(waited <= 2 * GOVERNANCE_DELAY, "a notice was kept in reserve");
+        }
+
+        if (before <= FLOOR) _fewestActive = before - 1;
+        _count(needsNotice ? bytes32("exits after a notice") : bytes32("exits"));
+    }
+
     function _withdrawStake(uint256 v) internal {
         Validator storage validator = _validators[v];
         bytes memory data = abi.encodeCall(ValidatorModule.withdrawStake, (validator.account));
@@ -117,7 +152,7 @@ abstract contract ValidatorActions is Deployment {
         _check(amount == validator.stake, "a stake was not paid in full");
         _check(_epoch() > validator.liableUntil, "a stake was paid while its validator was still liable");
         _released += amount;
-        (validator.deposit, validator.stake) = (0, 0);
+        (validator.deposit, validator.stake, validator.noticeAt) = (0, 0, 0);
         _retired |= 1 << v;
         _count("stakes paid");
     }
@@ -129,6 +164,8 @@ abstract contract ValidatorActions is Deployment {
         IVm.Log[] memory logs = VM.getRecordedLogs();
         if (!done) return;
         _epochsSetUp = _epoch() + 1;
+        _checkFloor();
+        _fewestActive = Math.min(FLOOR, _activeCount());
         for (uint256 i; i < logs.length; ++i) {
             if (logs[i].topics[0] == ValidatorModule.CommitteeDrawn.selector) _addCommittee(logs[i]);
         }
@@ -145,6 +182,7 @@ abstract contract ValidatorActions is Deployment {
         validator.stake -= amount;
         _released += reward;
         _burnt += amount - reward;
+        if (penalty != Term.WithholdingPenalty && _isActive(v)) _count("slashes at the floor");
         _checkStake(v);
     }
 
@@ -152,6 +190,16 @@ abstract contract ValidatorActions is Deployment {
         (, uint256 stake, , , ) = ValidatorModule(_rollup).validators(_validators[v].account);
         _check(v == DISHONEST || stake >= _validators[v].deposit, "an honest validator's stake shrank");
         _check(stake == _validators[v].stake, "a stake is not the deposit less the penalties");
+        _checkFloor();
+    }
+
+    function _activeCount() internal view returns (uint256) {
+        return ValidatorModule(_rollup).activeCount();
+    }
+
+    function _isActive(uint256 v) internal view returns (bool) {
+        (, , , , RollupStorage.Status status) = ValidatorModule(_rollup).validators(_validators[v].account);
+        return status == RollupStorage.Status.Active;
     }
 
     function _checkStakes() internal view {
@@ -200,7 +248,7 @@ abstract contract ValidatorActions is Deployment {
         return true;
     }
 
-    function _signRollCall(uint256 v, uint256 signer) private {
+    function _signRollCall(uint256 v, uint256 signer) internal {
         address account = _validators[v].account;
         (bytes32 r, bytes32 vs) = _sign(
             VALIDATOR_KEYS + signer,
@@ -217,7 +265,7 @@ abstract contract ValidatorActions is Deployment {
         }
 
         (bool isMissing, ) = ValidatorModule(_rollup).absence(account);
-        bool areEnough = 3 * witnesses >= ValidatorModule(_rollup).activeCount();
+        bool areEnough = 3 * witnesses >= _activeCount();
         _check(!isMissing || areEnough, "less than a third made a validator absent");
     }
 
@@ -249,6 +297,10 @@ abstract contract ValidatorActions is Deployment {
 
     /// Most runs keep a committee, so that they get far.
     function _canSpareOne() private returns (bool) {
-        return ValidatorModule(_rollup).activeCount() > 4 || _oneIn(12);
+        return _activeCount() > 4 || _oneIn(12);
+    }
+
+    function _checkFloor() private view {
+        _check(_activeCount() >= _fewestActive, "the active set went below the floor without notice");
     }
 }

@@ -1,4 +1,4 @@
-// Starts forge on the invariant tests, and reads its results.
+// Starts forge on the tests, and reads its results.
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -45,6 +45,14 @@ export async function compileTests() {
   }
 }
 
+/** Runs the tests that are no campaign, and returns their number. */
+export async function runMishaps() {
+  const { hasPassed, output } = await runForge(['test', '--no-match-contract', 'Invariants', '--threads', '1'],
+    { INVARIANTS_ARTIFACTS: join(contracts, 'artifacts') });
+  const passed = Number(/(\d+) tests passed/.exec(output)?.[1]);
+  return hasPassed && passed > 0 ? passed : fail(`a test of Mishaps.t.sol failed:\n${output}`);
+}
+
 /**
  * Returns `calls`, the number that forge made in whole runs, and `counts`, how often they reached each state.
  * After a violation it also returns its `rule`, and the `sequence` of calls that led to it.
@@ -52,7 +60,7 @@ export async function compileTests() {
 export function runCampaign({ runs, seed, artifacts = join(contracts, 'artifacts'), shrinks = 0 }) {
   return withFolder(async (folder) => {
     const countsFile = join(folder, 'counts');
-    const { hasPassed, output } = await runForge(['test', '--fuzz-seed', seed], {
+    const { hasPassed, output } = await runForge(['test', '--match-contract', 'Invariants', '--fuzz-seed', seed], {
       INVARIANTS_ARTIFACTS: artifacts,
       INVARIANTS_COUNTS: countsFile,
       FOUNDRY_INVARIANT_RUNS: runs,

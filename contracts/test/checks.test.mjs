@@ -9,9 +9,9 @@ import { contracts } from './campaign.mjs';
 import { findUncalled, readHandler } from './writers.mjs';
 
 const read = (file) => readFileSync(join(contracts, file.startsWith('@') ? 'node_modules' : 'src', file), 'utf8');
-const released = JSON.parse(readFileSync(join(contracts, 'released', 'layouts.3.json'), 'utf8'));
+const released = JSON.parse(readFileSync(join(contracts, 'released', 'layouts.4.json'), 'utf8'));
 
-/** What the portal has moved of version 3's storage, with a variable behind the given one of a file. */
+/** What the portal has moved of the released storage, with a variable behind the given one of a file. */
 function movedByVariableAfter(file, declaration) {
   assert.ok(read(file).includes(declaration), `${file} lacks ${declaration}`);
   const content = read(file).replace(declaration, `${declaration} uint256 private _appended;`);

@@ -1,6 +1,6 @@
-// Runs the contracts' invariant tests. Exits with 0 only if all invariants hold and the runs reached every deep state.
+// Runs the contracts' forge tests. Exits with 0 only if all pass and the campaign has reached every deep state.
 import { parseArgs } from 'node:util';
-import { compileTests, depth, fail, runCampaign } from './campaign.mjs';
+import { compileTests, depth, fail, runCampaign, runMishaps } from './campaign.mjs';
 import { findUncalled, readHandler } from './writers.mjs';
 
 const usage = `Usage: node contracts/test/run.mjs [--calls N] [--seed N] [--jobs N]
@@ -14,26 +14,31 @@ const runsPerProcess = 500;
 // A campaign that misses one of these has not tested the rules behind it.
 const required = [
   'registrations', 'exits', 'stakes paid', 'roll calls', 'absentees removed', 'restores', 'draws below the floor',
-  'checkpoints', 'late checkpoints', 'replacements', 'calls for checkpoints', 'prunes',
+  'notices', 'exits after a notice', 'slashes at the floor',
+  'checkpoints', 'late checkpoints', 'calls for checkpoints', 'prunes',
   'proofs', 'proofs without quorum rejected', 'proofs of few provers rejected', 'approvals', 'confirmations',
-  'vetoes', 'vetoes lifted', 'vetoes overruled', 'vetoes after payment rejected', 'false roots vetoed', 'pauses',
-  'announcements', 'closes under a veto', 'closes without a veto',
+  'vetoes', 'vetoes lifted', 'vetoes after payment rejected', 'false roots vetoed', 'pauses',
+  'proofs upheld', 'upheld proofs held by two', 'payments past a lone veto', 'proofs refuted', 'revocations at once',
+  'vetoes dropped with their prover', 'payments in a halt rejected', 'closes in a halt rejected',
+  'closes under a veto', 'closes without a veto',
   'true proofs revoked', 'false proofs revoked', 'revoked numbers proven again', 'revoked payments rejected',
   'revoked withdrawals proven again', 'withdrawals of a new chain paid', 'closes in place of a revocation',
   'deposits', 'outputs', 'withdrawals proven', 'withdrawals paid', 'withdrawals redirected',
   'balances paid', 'deposits refunded', 're-entered payments',
   'second payments rejected', 'vetoed payments rejected', 'paused payments rejected',
-  'equivocations slashed', 'false entries slashed', 'withholdings slashed', 'publications slashed', 'invalidations',
+  'equivocations slashed', 'withholdings slashed', 'publications slashed', 'invalidations',
   'accusations of honest rejected', 'changes executed', 'changes cancelled',
   'batches', 'censoring batches rejected', 'blobs named', 'mends', 'drops', 'batches dropped', 'roll-backs',
   'calls ended by a locked rival', 'skipped commits slashed', 'calls of the rollup rejected',
   'stalls ended', 'take-overs', 'vetoes of former provers', 'holds', 'changes of the council',
-  'closes after overrule rejected', 'ejections', 'seats taken', 'seats given up', 'rings grown', 'portals upgraded',
+  'ejections', 'seats taken', 'seats given up', 'rings grown', 'portals upgraded',
   'refills', 'surpluses paid', 'rewards', 'validators repaid', 'provers repaid',
   'bridge deposits', 'bridge deposits returned', 'bridge withdrawals', 'bridge claims collected',
   'bridge deposits refunded', 'tokens claimed', 'fees withdrawn',
-  'recoveries', 'recoveries by the standby', 'recoveries by the owner', 'recoveries by the council',
-  'recoveries in the short period', 'recoveries by a revocation', 'no second revocation',
+  'recoveries', 'recoveries by the standby', 'recoveries by a verdict', 'recoveries by the council',
+  'recoveries in the short period', 'recoveries by a revocation', 'recoveries by a refutation', 'no second revocation',
+  'a first prover survived', 'a second prover survived', 'a standby key survived', 'a validator survived',
+  'the withdrawer survived', 'the guardian survived',
 ];
 
 function readOptions() {
@@ -90,6 +95,7 @@ if (uncalled.length > 0) {
 }
 
 await compileTests();
+console.log(`${await runMishaps()} tests of Mishaps.t.sol passed`);
 await Promise.all(Array.from({ length: Math.min(jobs, batches) }, runBatches));
 if (violation !== undefined) {
   const { rule, sequence, batch } = violation;
