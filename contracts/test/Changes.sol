@@ -39,8 +39,6 @@ abstract contract Changes is RevocationActions {
         bool isOpen;
     }
 
-    /// When a change of provers last dropped several vetoes. Their order decides whether an exit window follows.
-    uint256 internal _manyDroppedAt;
     bool private _hasGrown;
     /// Active validators before the last change.
     uint256 private _wereActive;
@@ -93,17 +91,11 @@ abstract contract Changes is RevocationActions {
         return Kind(_roll(uint256(type(Kind).max) + 1));
     }
 
-    /// Owner and council give the standby no key of the provers, and leave the veto of a false root alone: with enough
-    /// provers they could take the money.
-    function _isPrudent(Change memory change) internal view returns (bool) {
-        if (change.kind != Kind.SetVerifier && change.kind != Kind.SetStandby) return true;
+    /// Owner and council give the standby no key of the provers.
+    function _sharesKeys(Change memory change) internal view returns (bool) {
+        if (change.kind != Kind.SetVerifier && change.kind != Kind.SetStandby) return false;
         uint256 other = change.kind == Kind.SetVerifier ? _namedStandby : _verifier;
-        if (change.value != other && change.value <= ONE_GROUP && other <= ONE_GROUP) return false;
-        for (uint256 prover; prover < PROVERS; ++prover) {
-            if (_isHonest(prover) && _vetoes[prover] != 0 && !_isProverOf(change.value, prover)) return false;
-        }
-
-        return true;
+        return change.value != other && change.value <= ONE_GROUP && other <= ONE_GROUP;
     }
 
     function _targetOf(Change memory change) internal view returns (address) {
@@ -146,15 +138,7 @@ abstract contract Changes is RevocationActions {
     function _setVerifier(uint256 verifier) private {
         if (verifier == _namedStandby) _namedStandby = NO_VERIFIER;
         (_verifier, _standby, _isTakenOver) = (verifier, _namedStandby, false);
-        uint256 dropped;
-        for (uint256 prover; prover < PROVERS; ++prover) {
-            if (_vetoes[prover] == 0 || _isProverOf(verifier, prover)) continue;
-            _vetoes[prover] = 0;
-            if (++dropped > 1) _manyDroppedAt = block.timestamp;
-            _count("vetoes dropped with their prover");
-        }
-
-        _recount();
+        _dropStaleVetoes();
     }
 
     function _setStandby(uint256 standby) private {

@@ -95,7 +95,7 @@ abstract contract GovernanceActions is Changes {
     }
 
     function _changeAsCouncil(Change memory change, address sender) internal returns (bool) {
-        if (!_isPrudent(change) || !_tryChange(sender, _targetOf(change), _callOf(change))) return false;
+        if (_sharesKeys(change) || !_tryChange(sender, _targetOf(change), _callOf(change))) return false;
         _check(sender == _council, "a council acted that was replaced");
         _check(_mayCouncilAct(), "the council acted on a chain without trouble");
         _check(change.kind <= Kind.UpgradePortal, "the council made a change that mends nothing");
@@ -142,7 +142,7 @@ abstract contract GovernanceActions is Changes {
         Change memory change = _changes[index];
         bytes memory data = _callOf(change);
         data = abi.encodeCall(Governor.execute, (_targetOf(change), 0, data, 0, bytes32(index)));
-        if (!_isPrudent(change) || !_tryChange(STRANGER, _governor, data)) return false;
+        if (_sharesKeys(change) || !_tryChange(STRANGER, _governor, data)) return false;
         _check(change.isOpen, "a change ran twice, or after it was cancelled");
         _check(block.timestamp >= change.scheduledAt + GOVERNANCE_DELAY, "a change took effect before its delay");
         _check(!_isClosed || change.kind >= Kind.SetPayee, "a change took effect after the end of the chain");

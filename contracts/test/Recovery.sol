@@ -10,9 +10,9 @@ import {VM} from "./IVm.sol";
 /// The rule of liveness: from every state of an open chain, the honest parties get a new withdrawal paid without
 /// `close`. They are the honest validators, a threshold of the provers or of the standby, the owner and the council.
 /// All others do nothing more, and lift no veto.
-/// After a false proof they revoke it. The rule has one exception: a false proof after a revocation, before a good
-/// proof has come that has all messages queued until then. There the rule demands that the council may act, and that
-/// the chain can be closed.
+/// They revoke a false proof, and without a standby any vetoed one. The rule has one exception: that is needed again
+/// before a good proof has come that has all messages queued until the last revocation. There the rule demands that
+/// the council may act, and that the chain can be closed.
 abstract contract Recovery is GovernanceActions {
     /// Takes a recovery back, and says how it went.
     error Recovered(bytes32 outcome);
@@ -34,7 +34,7 @@ abstract contract Recovery is GovernanceActions {
         _isRecovering = true;
         _warp(block.timestamp + 1);
         if (_mayCouncilAct() && _oneIn(2)) _mendAfterSchedule();
-        bytes32 outcome = _firstFalse == 0 ? bytes32("recoveries") : _revokeFalseProof();
+        bytes32 outcome = _firstFalse == 0 ? _outlastVetoes() : _revokeFalseProof();
         // The provers may be lost for good.
         bool byStandby = _standby != NO_VERIFIER && _oneIn(6);
         bool isUnanimous = !byStandby && _oneIn(3);
@@ -92,18 +92,10 @@ abstract contract Recovery is GovernanceActions {
     /// The standby upholds what is true, and mostly refutes the first false proof. Else the close delay passes.
     function _revokeFalseProof() internal returns (bytes32) {
         _reach(_falsePayableAt);
-        (, bool mayAct) = GovernanceModule(_rollup).council();
-        _check(mayAct, "no recovery: the council cannot act after a false proof");
         uint256 index = _proofOf(_firstFalse);
         bool hasStandby = _standby != NO_VERIFIER;
         if (hasStandby && _paying < index) _judge(index - 1, true, _standby, ENOUGH);
-        if (!_isRevocable()) {
-            _reach(_vetoFinalAt());
-            _revoke(_lastPaying());
-            _waitAndClose();
-            revert Recovered("no second revocation");
-        }
-
+        _closeUnlessRevocable();
         bool isRefuted = hasStandby && _paying == index && !_oneIn(3) && _judge(index, false, _standby, ENOUGH);
         _revokeHeld(isRefuted ? _now() : _vetoFinalAt());
         return isRefuted ? bytes32("recoveries by a refutation") : bytes32("recoveries by a revocation");
@@ -150,14 +142,33 @@ abstract contract Recovery is GovernanceActions {
         _warp(block.timestamp + 1);
     }
 
-    /// The standby decides a lone veto without a cause. Against more, the council names other provers.
-    function _freeProofs(bool isStandbyLost) private returns (bytes32) {
-        uint256 last = _proofs.length - 1;
-        bool isJudged = _standby != NO_VERIFIER && !isStandbyLost && _vetoesUpTo(last) == 1;
-        if (isJudged) _judge(last, true, _standby, ENOUGH);
-        else _changeAsCouncil(_changeOf(Kind.SetVerifier, SPARE), _council);
+    function _closeUnlessRevocable() private {
+        (, bool mayAct) = GovernanceModule(_rollup).council();
+        _check(mayAct, "no recovery: the council cannot act under a veto");
+        if (_isRevocable()) return;
+        _reach(_vetoFinalAt());
+        _revoke(_lastPaying());
+        _waitAndClose();
+        revert Recovered("no second revocation");
+    }
+
+    /// Without a standby a veto holds every later proof, until a revocation takes it away.
+    function _outlastVetoes() private returns (bytes32) {
+        if (_standby != NO_VERIFIER || _vetoesUpTo(_proofs.length) == 0) return "recoveries";
+        _proveNewState(false, false, ENOUGH);
+        _closeUnlessRevocable();
+        _revokeHeld(_vetoFinalAt());
+        return "recoveries without a standby";
+    }
+
+    /// The standby decides a lone veto without a cause. Against more, the council names other provers first.
+    /// @param areJudgesLost Whether the standby is the former provers, who are gone.
+    function _freeProofs(bool areJudgesLost) private returns (bytes32) {
+        bool needsCouncil = areJudgesLost || _vetoesUpTo(_proofs.length) > 1;
+        if (needsCouncil) _changeAsCouncil(_changeOf(Kind.SetVerifier, SPARE), _council);
+        _judge(_proofs.length - 1, true, _standby, ENOUGH);
         _check(!_isVetoed(), "no recovery: a veto without a cause stays");
-        return isJudged ? bytes32("recoveries by a verdict") : bytes32("recoveries by the council");
+        return needsCouncil ? bytes32("recoveries by the council") : bytes32("recoveries by a verdict");
     }
 
     /// Locks and posts a checkpoint with all deposits, above the last one that is good.

@@ -13,6 +13,8 @@ abstract contract VetoActions is ProofModel {
     uint256 internal _firstFalse;
     /// No false proof can pay before this.
     Moment internal _falsePayableAt;
+    /// When several vetoes last fell together. Their order decides whether an exit window follows.
+    uint256 internal _manyDroppedAt;
 
     /// A veto without a cause.
     function veto(bytes32 seed) external action(seed) {
@@ -46,7 +48,8 @@ abstract contract VetoActions is ProofModel {
         _check(!_tryAs(_provers[prover], _rollup, 0, data), "a veto hit a proof that it did not name");
         data = abi.encodeCall(ProofModule.vetoAt, (number, named));
         if (number % 2 == 0) data = abi.encodeCall(ProofModule.veto, (number));
-        bool isOpen = !_isClosed && !_isPast(_proofs[index].payableAt);
+        bool isLate = _isPast(_proofs[index].payableAt);
+        bool isOpen = !_isClosed && (!isLate || index >= _paying);
         if (!_tryAs(_provers[prover], _rollup, 0, data)) {
             bool isEntitled = index >= _proofsPaid && _mayVeto(prover) && _vetoes[prover] == 0;
             _check(!isOpen || !isEntitled, "a prover could not veto in the challenge period");
@@ -55,7 +58,8 @@ abstract contract VetoActions is ProofModel {
 
         _check(_mayVeto(prover), "a stranger vetoed");
         if (!_isProverOf(_verifier, prover)) _count("vetoes of former provers");
-        _check(isOpen, "a veto after the challenge period, or after the end");
+        _check(isOpen, "a veto of a proof that could pay, or after the end");
+        if (isLate) _count("late vetoes of held proofs");
         _check(index >= _proofsPaid, "a root was vetoed after it had paid");
         _check(_vetoes[prover] == 0 || index + 1 < _vetoes[prover], "a veto was moved to a later proof");
         _vetoes[prover] = uint16(index + 1);
@@ -91,6 +95,7 @@ abstract contract VetoActions is ProofModel {
         if (isTrue) {
             for (uint256 i = index + 1; i != 0 && !_proofs[i - 1].isUpheld; --i) _proofs[i - 1].isUpheld = true;
             _recount();
+            _dropStaleVetoes();
             _count(_paying > index ? bytes32("proofs upheld") : bytes32("upheld proofs held by two"));
         } else {
             _check(index == _paying, "a proof was refuted that is not the first held one");
@@ -100,6 +105,19 @@ abstract contract VetoActions is ProofModel {
 
         _checkVetoes();
         return true;
+    }
+
+    /// A veto falls once its key is no prover any more and its proof is upheld.
+    function _dropStaleVetoes() internal {
+        uint256 dropped;
+        for (uint256 prover; prover < PROVERS; ++prover) {
+            if (_vetoes[prover] == 0 || _mayVeto(prover) || !_proofs[_vetoes[prover] - 1].isUpheld) continue;
+            _vetoes[prover] = 0;
+            if (++dropped > 1) _manyDroppedAt = block.timestamp;
+            _count("vetoes dropped with their prover");
+        }
+
+        _recount();
     }
 
     /// @inheritdoc ChainActions

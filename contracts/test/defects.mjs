@@ -241,7 +241,7 @@ const defects = [
   {
     name: 'A held proof is revoked without a verdict',
     contract: 'ProofModule',
-    text: 'if (count + 1 != _refuted) _checkOver(_closeDelay);',
+    text: 'count + 1 != _refuted || ',
     replacement: '',
     rule: /under a young veto/,
   },
@@ -278,9 +278,16 @@ const defects = [
   {
     name: 'A replaced prover keeps its veto',
     contract: 'GovernanceModule',
-    text: 'if (!_mayVeto(_vetoes[place - 1].verifier)) _liftVeto(place - 1);',
+    text: '_liftStaleVetoes();',
     replacement: '',
-    rule: /vetoes are not the model|veto without a cause stays|exit window/,
+    rule: /vetoes are not the model/,
+  },
+  {
+    name: 'A held proof takes no second veto after its challenge period',
+    contract: 'ProofModule',
+    text: 'isOver && index < _unvetoed()',
+    replacement: 'isOver',
+    rule: /could not veto/,
   },
   {
     name: 'A notice takes half the governance delay',
