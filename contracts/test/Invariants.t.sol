@@ -60,6 +60,7 @@ contract Invariants {
         _add(h.voteLate.selector, 1);
         _add(h.register.selector, 2);
         _add(h.requestExit.selector, 1);
+        _add(h.outlastNotice.selector, 1);
         _add(h.rollCall.selector, 1);
         _add(h.limitSeats.selector, 1);
         _add(h.setUpEpoch.selector, 1);

@@ -28,11 +28,22 @@ abstract contract ProofActions is VetoActions {
     /// L1 makes no block for a while. Then a payment or the end of the chain races with the provers.
     function haltL1(bytes32 seed) external action(seed) {
         if (_proofs.length == 0 || _isClosed || _oneIn(2)) return;
-        uint256 span = _slot() > 75 && _oneIn(8) ? CLOSE_DELAY : _roll(8 * SLOT);
+        uint256 span = _slot() > 75 && _oneIn(3) ? CLOSE_DELAY : _roll(8 * SLOT);
         _moveTo(Moment(block.timestamp + span, block.number + 1));
         Moment memory due = _proofs[_proofs.length - 1].payableAt;
         if (!_release(_proven) && block.timestamp >= due.time && !_isPast(due)) _count("payments in a halt rejected");
         if (!_close() && block.timestamp >= _closesAt().time) _count("closes in a halt rejected");
+    }
+
+    /// Everything stops until a notice is over. The withdrawer tries a second earlier too.
+    function outlastNotice(bytes32 seed) external action(seed) {
+        uint256 v = _roll(VALIDATORS);
+        uint256 due = _validators[v].noticeAt + GOVERNANCE_DELAY;
+        if (due <= block.timestamp + 1 || _slot() < 50) return;
+        _warp(due - 1);
+        _requestExit(v, address(_payee));
+        _warp(due);
+        _requestExit(v, address(_payee));
     }
 
     /// The provers stop for about as long as the proof window, and sometimes the standby too.

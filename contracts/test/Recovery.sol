@@ -89,14 +89,14 @@ abstract contract Recovery is GovernanceActions {
         _count(outcome);
     }
 
-    /// The standby upholds what is true, and mostly refutes the first false proof. Else the close delay passes.
+    /// The standby upholds what is true, and may refute the first false proof. Else the close delay passes.
     function _revokeFalseProof() internal returns (bytes32) {
         _reach(_falsePayableAt);
         uint256 index = _proofOf(_firstFalse);
         bool hasStandby = _standby != NO_VERIFIER;
         if (hasStandby && _paying < index) _judge(index - 1, true, _standby, ENOUGH);
         _closeUnlessRevocable();
-        bool isRefuted = hasStandby && _paying == index && !_oneIn(3) && _judge(index, false, _standby, ENOUGH);
+        bool isRefuted = hasStandby && _paying == index && _oneIn(2) && _judge(index, false, _standby, ENOUGH);
         _revokeHeld(isRefuted ? _now() : _vetoFinalAt());
         return isRefuted ? bytes32("recoveries by a refutation") : bytes32("recoveries by a revocation");
     }

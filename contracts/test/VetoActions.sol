@@ -87,7 +87,12 @@ abstract contract VetoActions is ProofModel {
         bytes memory proof = _proof(signedFor, _statement(isTrue ? "uphold" : "refute", number, number), signers);
         bytes memory opposite = abi.encodeCall(ProofModule.judgeProof, (number, !isTrue, proof));
         _check(!_try(_rollup, opposite), "signatures counted for the opposite verdict");
-        if (!_try(_rollup, abi.encodeCall(ProofModule.judgeProof, (number, isTrue, proof)))) return false;
+        if (!_try(_rollup, abi.encodeCall(ProofModule.judgeProof, (number, isTrue, proof)))) {
+            bool isEntitled = signedFor == _standby && _isEnough(_standby, signers) && !_isClosed;
+            _check(!isEntitled || !_awaitsVerdict(index, isTrue), "the standby could not judge");
+            return false;
+        }
+
         _check(signedFor == _standby && !_isClosed, "a verdict without the standby, or after the end");
         // Former provers may lack the key that vetoes.
         bool isEnough = isTrue && _isTakenOver ? _isDecisive(_standby, signers) : _isEnough(_standby, signers);
@@ -144,6 +149,13 @@ abstract contract VetoActions is ProofModel {
 
     function _isFalse(uint256 index) internal view returns (bool) {
         return _proposalAt(_proofs[index].to).state.isFalse;
+    }
+
+    /// A refutation names a checkpoint, which the ring must still have.
+    function _awaitsVerdict(uint256 index, bool isTrue) private view returns (bool) {
+        Proof storage proof = _proofs[index];
+        if (isTrue) return !proof.isUpheld;
+        return index == _paying && !proof.isRefuted && ProofModule(_rollup).provenHash(proof.to) != 0;
     }
 
     function _hasHonestVeto() private view returns (bool) {

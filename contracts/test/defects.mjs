@@ -48,7 +48,7 @@ const defects = [
     contract: 'AttestedVerifier',
     text: '>= threshold - secondThreshold',
     replacement: '!= 0',
-    rule: /too few provers|dropped that provers could prove/,
+    rule: /too few provers|dropped that provers could prove|verdict of too few/,
   },
   {
     name: "Anybody's signature shows that a proposer withheld data",
@@ -142,7 +142,7 @@ const defects = [
     contract: 'AttestedVerifier',
     text: 'first < threshold',
     replacement: 'first <= threshold',
-    rule: /dropped that provers could prove/,
+    rule: /dropped that provers could prove|verdict of too few/,
   },
   {
     name: 'The standby takes over at any time',
@@ -221,7 +221,7 @@ const defects = [
     contract: 'ValidatorModule',
     text: '3 * reports.count >=',
     replacement: '9 * reports.count >=',
-    rule: /less than a third/,
+    rule: /less than a third|it removed a validator/,
   },
   {
     name: 'A payer can raise its own seats',
