@@ -101,7 +101,7 @@ case $group in
   conformance) traits=(-trait Category=Conformance) ;;
   sim) traits=(-trait Category=Simulation) ;;
   e2e) traits=(-trait Category=EndToEnd) ;;
-  older) traits=(-trait Contract=1 -trait Contract=2 -trait Contract=3) ;;
+  older) traits=(-trait Contract=1 -trait Contract=2 -trait Contract=3 -trait Contract=4) ;;
   long) traits=(-trait Category=Long) ;;
 esac
 selection=()

@@ -40,6 +40,9 @@ internal sealed class SafeDeployment : IAsyncDisposable
 
     public static TestAccount[] SecondProvers { get; } = [TestAccount.Of(32), TestAccount.Of(33)];
 
+    /// <summary>One prover of each implementation.</summary>
+    public static TestAccount[] Standby { get; } = [TestAccount.Of(34), TestAccount.Of(35)];
+
     /// <summary>Options of <c>cloud deploy</c> for seconds in place of hours, on an L1 with a block a second.</summary>
     public static string[] Timing { get; } =
     [
@@ -47,12 +50,13 @@ internal sealed class SafeDeployment : IAsyncDisposable
         "--withdrawal-delay", "10s", "--challenge-period", "20s",
     ];
 
-    /// <summary>Owner and provers, as options of <c>cloud deploy</c> and of <c>cloud rollup create</c>.</summary>
+    /// <summary>Owner, provers and standby, as options of <c>cloud deploy</c> and of <c>cloud rollup create</c>.</summary>
     public static string[] Parties { get; } =
     [
         "--owner", $"{Owner.Address}", "--threshold", "1", "--second-threshold", "1",
         .. Provers.SelectMany(static key => (string[])["--prover", $"{key.Address}"]),
         .. SecondProvers.SelectMany(static key => (string[])["--second-prover", $"{key.Address}"]),
+        "--standby-provers", $"{Standby[0].Address}", "--standby-second-prover", $"{Standby[1].Address}",
     ];
 
     public AnvilProcess L1 { get; }

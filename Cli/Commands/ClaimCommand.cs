@@ -33,7 +33,7 @@ internal static class ClaimCommand
         };
         Option<bool> wait = new("--wait")
         {
-            Description = "Wait until the notice of the chain's end is over, and the withdrawals in flight are paid",
+            Description = "Wait until the chain has ended, and the withdrawals in flight are paid",
         };
         Option<bool> json = CommonOptions.Json();
         Command command = new(

@@ -10,7 +10,7 @@ internal sealed class RemedyOptions
 {
     private readonly Option<Address[]> _provers = new("--standby-provers")
     {
-        Description = "Provers that take over when proofs have stopped; can be repeated (default: none)",
+        Description = "Provers that decide a lone veto, and take over when proofs have stopped; can be repeated",
         AllowMultipleArgumentsPerToken = true,
         CustomParser = OptionValues.Accounts,
     };

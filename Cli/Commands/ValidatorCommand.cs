@@ -112,7 +112,8 @@ internal static class ValidatorCommand
     {
         Option<bool> force = new("--force")
         {
-            Description = "Exit even if fewer validators than min-committee remain, so that fewer keys make a quorum",
+            Description = "Exit even if fewer validators than min-committee remain. That gives notice; repeat it "
+                + "after the governance delay",
         };
         Command command = Change(
             terminal,
@@ -255,6 +256,7 @@ internal static class ValidatorCommand
                 terminal.Json(DocumentOf(done.Validator));
                 return ExitCode.Right;
             case ValidatorOutcome.Done done:
+                next = done.Validator.NoticeEnd is null ? next : "";
                 terminal.Console.WriteLine($"{done.Validator.Address}: {done.Validator.Describe()}, by L1 transaction {done.Receipt.TransactionHash}{(next.Length == 0 ? "" : $"; {next}")}");
                 return ExitCode.Right;
             case ValidatorOutcome.Refused refused:

@@ -22,7 +22,7 @@ internal static class VetoCommand
         Argument<ulong> number = new("checkpoint") { Description = "Number of a checkpoint that the proof covers" };
         Command command = new(
             "veto",
-            "Stops the payouts under a proof and all later ones. If the veto stands for the close delay, the chain "
+            "Stops the payouts under a proof and all later ones. Unless the standby finds the proof true, the chain "
                 + "goes back to the proof before it.")
         {
             number,
@@ -128,7 +128,7 @@ internal static class VetoCommand
         "ChallengePeriodOver" => "the proof's challenge period is over",
         "NotProven" => "no proof on L1 covers the checkpoint",
         "CheckpointMismatch" => "another proof covers the checkpoint by now",
-        "NotAVerifier" => "the key is not a prover's, or governance has overruled it",
+        "NotAVerifier" => "the key is not a prover's, or has lost its veto",
         "AlreadyVetoed" => "this prover's veto already stops that proof",
         "NoVeto" => "this prover has no veto to lift",
         "ChainClosed" => "the chain is closed",

@@ -7,7 +7,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Funds;
 
-/// <summary>Takes the steps that end a chain: the announcement, the wait for its notice, and the close.</summary>
+/// <summary>Ends a chain, after an announcement and its notice where the contract wants those.</summary>
 internal static class ChainEnding
 {
     /// <summary>Ends the chain where that is due.</summary>
@@ -19,7 +19,8 @@ internal static class ChainEnding
     {
         L1Call close = new(session.Rollup.Address, RollupAbi.Close, session.Account);
         if (await ObjectionAsync() is { Name: "NotAnnounced" }
-            && await SendAsync("the announcement of the chain's end", RollupAbi.AnnounceClose) is { } failed
+            && await SendAsync("the announcement of the chain's end", session.Rollup.Deployed.Contract.CloseNotice)
+                is { } failed
 
             // Another user's announcement may have come first.
             && await ObjectionAsync() is { Name: "NotAnnounced" })

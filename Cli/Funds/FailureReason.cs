@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.L1.Abi;
+using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 
@@ -14,13 +15,13 @@ internal static class FailureReason
 
     private static readonly ContractArtifact[] Known =
     [
-        ContractArtifact.Rollup, ContractArtifact.Portal, ContractArtifact.L1StandardBridge,
+        ContractArtifact.Portal, ContractArtifact.L1StandardBridge,
         ContractArtifact.L2StandardBridge, ContractArtifact.BridgedToken, ContractArtifact.MessagePasser,
     ];
 
     /// <summary>The error in revert data, where it is a standard one or one of the rollup's contracts'.</summary>
-    public static ContractError? Decode(Bytes data) =>
-        Known.Select(contract => contract.Explain(data)).FirstOrDefault(error => error is not null);
+    public static ContractError? Decode(Bytes data) => ContractVersions.Explain(data)
+        ?? Known.Select(contract => contract.Explain(data)).FirstOrDefault(error => error is not null);
 
     /// <summary>Explains a failed call.</summary>
     /// <param name="data">Its revert data; may be empty.</param>

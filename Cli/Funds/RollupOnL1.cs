@@ -8,7 +8,6 @@ using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Proving;
 using Cloud.Settlement.Rollups;
 using Cloud.Silo.Rollups;
 
@@ -92,8 +91,7 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
             return null;
         }
 
-        ProofReader proofs = new(L1.Client, Address);
-        if (await L1.AskAsync(proofs.ReadVetoesAsync(cancellationToken)).ConfigureAwait(false) is not [])
+        if ((await L1.ReadAsync(Address, RollupAbi.PayoutOf(0UL), cancellationToken).ConfigureAwait(false)).IsVetoed)
         {
             return new Refusal(
                 "a prover has vetoed a proof of this rollup, so the deposit could not be withdrawn for weeks",

@@ -1,6 +1,9 @@
+using System.Text;
 using Cloud.Bridge.Tokens;
+using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Funds;
@@ -14,6 +17,9 @@ internal sealed class TokenChecks(BridgeSession session, TokenBridge bridge, Bri
 {
     // Of the gas that a withdrawal has on L1 (contracts/src/L2StandardBridge.sol), what is left for the token.
     private const ulong TransferGas = 150_000;
+
+    // What tokens answer whose balances are shares of a sum that changes: those of Lido, Aave and Origin.
+    private static readonly string[] ShareViews = ["sharesOf", "scaledBalanceOf", "creditsBalanceOf"];
 
     /// <summary>The approvals that a deposit needs, in order.</summary>
     public async Task<L1Call[]> ListApprovalsAsync(CancellationToken cancellationToken)
@@ -34,6 +40,7 @@ internal sealed class TokenChecks(BridgeSession session, TokenBridge bridge, Bri
         (Chain l1, Chain l2) = (session.L1, session.L2);
         if ((await CheckReceiverAsync(l1, l2, to, cancellationToken).ConfigureAwait(false)
             ?? await CheckBalanceAsync(l1, pair.OnL1, cancellationToken).ConfigureAwait(false)
+            ?? await CheckRebasingAsync(cancellationToken).ConfigureAwait(false)
             ?? await SimulateLockAsync(cancellationToken).ConfigureAwait(false)) is { } refusal)
         {
             return refusal;
@@ -93,6 +100,24 @@ internal sealed class TokenChecks(BridgeSession session, TokenBridge bridge, Bri
             $"{session.Account} has {TokenAmount.Text(balance, pair)} on {chain.Name}, "
                 + $"less than {TokenAmount.ToNumber(units, pair.Decimals)}",
             "nothing was sent; give a smaller amount");
+    }
+
+    /// <summary>The L2 token keeps its amount, so a balance that changes by itself would be lost, or taken.</summary>
+    private async Task<Refusal?> CheckRebasingAsync(CancellationToken token)
+    {
+        Chain l1 = session.L1;
+        bool rebases = await l1.ReadAsync(pair.OnL1, BridgedTokenAbi.BalanceOf(bridge.OnL1), token)
+            < await l1.ReadAsync(bridge.OnL1, L1StandardBridgeAbi.Deposits(pair.OnL1, pair.OnL2), token);
+        foreach (string view in ShareViews)
+        {
+            byte[] selector = Keccak256.Hash(Encoding.ASCII.GetBytes($"{view}(address)")).ToArray()[..4];
+            L1Call call = new(pair.OnL1, new AbiTuple().Add(session.Account).EncodeCall(selector));
+            rebases |= await l1.SimulateAsync(call, token) is { Failure: null, Output.IsEmpty: false };
+        }
+
+        return !rebases ? null : new Refusal(
+            "the token on L1 rebases: its balances change without a transfer, which the bridge cannot carry",
+            "nothing was sent; deposit a wrapped form of it, whose balances stay");
     }
 
     /// <summary>

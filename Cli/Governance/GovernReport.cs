@@ -31,7 +31,7 @@ internal static class GovernReport
         .. Section("Forks", state.Forks.Select(static fork =>
             $"{fork.Name} at {Time(fork.Time)}{(fork.IsKnown ? "" : ", which this release does not know")}")),
         .. Section("Vetoes", details.Vetoes.Select(static veto =>
-            $"{veto.Verifier} stops payouts from checkpoint {veto.Checkpoint} on, since {Time(veto.CastAt)}")),
+            $"{veto.Verifier} has vetoed the proof of checkpoint {veto.Checkpoint} at {Time(veto.CastAt)}")),
         .. Section("Scheduled changes", state.Scheduled.SelectMany(change => (string[])
         [
             change.Id.ToString(),

@@ -28,7 +28,7 @@ internal sealed class UpgradeActions(RollupOnL1 rollup, GovernanceState state, G
             await new GovernanceReader(l1.Client, rollup.Address).ReadDetailsAsync(state.Block, token);
         RunningCode running =
             await RunningCode.ReadAsync(l1.Client, rollup.L1ChainId, state, details, token);
-        CodeUpgrade upgrade = new(running, state, details.Provers, WishesOf(typed));
+        CodeUpgrade upgrade = new(running, state, details, WishesOf(typed));
         if (upgrade.Check() is var (cause, remedy))
         {
             return new Refusal(cause, $"nothing was sent; {remedy}");

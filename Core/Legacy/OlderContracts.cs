@@ -6,5 +6,6 @@ namespace Cloud.Legacy;
 public static class OlderContracts
 {
     /// <summary>Makes them known to <see cref="ContractVersions"/>. A second call changes nothing.</summary>
-    public static void Register() => ContractVersions.Register([new Version3(), new Version2(), new Version1()]);
+    public static void Register() =>
+        ContractVersions.Register([new Version4(), new Version3(), new Version2(), new Version1()]);
 }

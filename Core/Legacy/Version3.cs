@@ -9,12 +9,14 @@ using Cloud.Settlement.Watching;
 namespace Cloud.Legacy;
 
 /// <summary>What contract version 3 does otherwise than version 4.</summary>
-internal record Version3(ulong Version = 3) : NewestContract(Version), IOwnCalls
+internal record Version3(ulong Version = 3) : Version4(Version), IOwnCalls
 {
     /// <summary>A lock replaces a wrong body only while that is L1's tip.</summary>
     public override bool AwaitsParent => true;
 
     public override bool HasRemedies => false;
+
+    public override Bytes CloseNotice => default;
 
     /// <summary>An unfinished deployment has paid for parts that hold the periods of its time.</summary>
     public override PublicPeriods Periods => new(TimeSpan.FromDays(2), TimeSpan.FromDays(14), TimeSpan.FromDays(1));
@@ -23,7 +25,7 @@ internal record Version3(ulong Version = 3) : NewestContract(Version), IOwnCalls
     public virtual WithholdingCalls CallsOn(RollupClock clock) =>
         new ReservingCalls(clock, new CallRule(clock) { YieldsToRivals = false });
 
-    public override bool Judges(Evidence evidence) => evidence is Evidence.Equivocation;
+    public override bool Judges(Evidence evidence) => evidence is Evidence.Equivocation && base.Judges(evidence);
 
     public override Bytes Veto(ulong number, Hash256 checkpoint) => Rollup3Abi.Veto(number);
 
@@ -47,7 +49,4 @@ internal record Version3(ulong Version = 3) : NewestContract(Version), IOwnCalls
     public override AbiTuple EncodeVerifier(
         AbiTuple provers, ulong threshold, ulong secondCount, ulong secondThreshold) =>
         new AbiTuple().AddArray(provers).Add(threshold);
-
-    /// <summary>A file of <c>contracts/released</c>; null for a contract that the next version has kept.</summary>
-    internal static ContractArtifact? Released(string file) => ContractArtifact.Find(typeof(Version3).Assembly, file);
 }

@@ -322,7 +322,7 @@ internal sealed class StatusEndpoints(
     private TransactionDocument WithVeto(TransactionDocument document) => document with
     {
         IsUnderVeto = document.State is not (TransactionState.Finalized or TransactionState.Dropped)
-            && services.GetService<ProvingMonitor>()?.Present is { Vetoes: [_, ..] },
+            && services.GetService<ProvingMonitor>()?.Present is { Newest.IsVetoed: true },
     };
 
     private object WithdrawalsAnswer(HttpContext context) =>

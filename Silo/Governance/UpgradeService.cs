@@ -32,7 +32,7 @@ internal sealed partial class UpgradeService(
     /// <inheritdoc/>
     public IEnumerable<DutyLoop> Loops()
     {
-        if (!Contract.HasRemedies)
+        if (!Contract.JudgesVetoes)
         {
             LogOutdated(Describe());
         }
@@ -49,10 +49,10 @@ internal sealed partial class UpgradeService(
                 ? HealthCheckResult.Degraded(fault)
                 : HealthCheckResult.Healthy(Describe()));
 
-    private string Describe() => Contract.HasRemedies
+    private string Describe() => Contract.JudgesVetoes
         ? $"version {Contract.Version}"
-        : $"version {Contract.Version}, which one proposer can stop for a proof window; the owner should run "
-            + $"cloud govern upgrade for version {RollupCalls.Version}";
+        : $"version {Contract.Version}, which one key can stop; the owner should run cloud govern upgrade for version "
+            + $"{RollupCalls.Version}";
 
     private async Task StepAsync(CancellationToken cancellationToken)
     {

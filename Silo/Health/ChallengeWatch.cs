@@ -67,7 +67,10 @@ internal sealed partial class ChallengeWatch(
             NodeAlarms.ProofVetoed,
             status.Vetoes is [var first, ..]
                 ? Invariant($"Prover {first.Prover} has vetoed the proof of checkpoint {first.From}. ")
-                    + Invariant($"The portal pays nothing under it or a later one. Vetoes: {status.Vetoes.Length}.")
+                    + (status.Newest is { IsVetoed: false }
+                        ? "The standby has found all proofs true, so the portal pays. "
+                        : "The portal pays nothing under a proof that is held. ")
+                    + Invariant($"Vetoes: {status.Vetoes.Length}.")
                 : null);
         string role = monitor.Describe();
         alarms.Update(NodeAlarms.StandbyTookOver, status.Terms.TakeOver);

@@ -69,9 +69,9 @@ internal static class NodeAlarms
     public static AlarmKind ProofVetoed { get; } = new(
         "proof-vetoed",
         AlarmSeverity.Degraded,
-        "Ask the prover's operator why, and check the checkpoint with cloud prove. If the veto is a mistake, they end "
-        + "it with cloud prove lift. Meanwhile have the owner schedule overrule, which takes the governance delay. If "
-        + "the veto stands for the close delay, the transactions since are lost.");
+        "Run the standby's provers, which decide a lone veto, and keep them running while it stands. If the veto is a "
+        + "mistake, its prover ends it with cloud prove lift, or the owner replaces that prover. If a proof is held for "
+        + "the close delay, the transactions since are lost.");
 
     public static AlarmKind ProofUnverified { get; } = new(
         "proof-unverified",

@@ -144,9 +144,8 @@ public sealed partial class L1Duties : HostedDuties
             actions.Add(deposit);
         }
 
-        if (Monitor?.Present is { Terms.Contract.HasRemedies: true, Vetoes: [var lowest, ..] }
-            && await _keeper.RevokeAsync(FindRecord(lowest.From - 1), view, cancellationToken).ConfigureAwait(false)
-                is { } revocation)
+        if (Monitor?.Present is { Terms.Contract.HasRemedies: true, Newest.IsVetoed: true }
+            && await _keeper.RevokeAsync(FindRecord, view, cancellationToken).ConfigureAwait(false) is { } revocation)
         {
             actions.Add(revocation);
         }

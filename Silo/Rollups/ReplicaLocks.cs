@@ -107,7 +107,7 @@ internal sealed class ReplicaLocks(
         && await CompleteAsync(locked, cancellationToken).ConfigureAwait(false) is not null;
 
     /// <summary>The first checkpoint on L1 that the replica skips, and the lock that belongs in its place.</summary>
-    /// <returns>Null for none. Bad attestations below the tip, or under a rival, are for <c>invalidate</c>.</returns>
+    /// <returns>Null for none. Bad attestations are for <c>invalidate</c>, unless a lock can replace them.</returns>
     internal async Task<Damage?> FindDamagedAsync(RollupState state)
     {
         // A lock on top of the tip is the usual case. Only other ones are worth a turn of the replica.
@@ -119,9 +119,9 @@ internal sealed class ReplicaLocks(
         }
 
         bool belongs = next.Checkpoint.Hash == wrong.Record.PayloadHash
-            ? wrong == state.Pending || !seen.CanBeInvalidated
+            ? !seen.CanBeInvalidated || (wrong == state.Pending && !contract.HasRemedies)
             : next.Data is not null && !seen.CanBeInvalidated;
-        return belongs ? new Damage(wrong, next, contract.HasRemedies && !seen.CanBeInvalidated) : null;
+        return belongs ? new Damage(wrong, next, contract.HasRemedies) : null;
     }
 
     /// <summary>Has a local member of the checkpoint's committee sign, through its slashing protection.</summary>

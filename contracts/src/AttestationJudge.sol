@@ -11,8 +11,6 @@ contract AttestationJudge is IPart, Attestations {
     // Field element 0 of the first blob: a zero byte, the format's version, the attestations' kind, 12 bytes of the frame, the bitmap of signers (16 bytes).
     uint256 private constant FORMAT_VERSION = 1;
     uint256 private constant EXECUTED = 2;
-    /// The checkpoint of a slot's chunks 0 to i is attested with chunk i, as the kind FIRST_PREFIX + i.
-    uint256 private constant FIRST_PREFIX = 128;
     uint256 private constant USABLE_BYTES = 31;
     uint256 private constant SIGNATURE_BYTES = 64;
 
@@ -41,7 +39,7 @@ contract AttestationJudge is IPart, Attestations {
         uint256 bitmap = frame & ((1 << 128) - 1);
         uint256 members = a.committee.length;
         uint256 kind = (frame >> 232) & 0xff;
-        if (frame >> 240 != FORMAT_VERSION || !_isExecuted(kind) || (members < 128 && bitmap >> members != 0)) {
+        if (frame >> 240 != FORMAT_VERSION || kind != EXECUTED || (members < 128 && bitmap >> members != 0)) {
             return Fault.MalformedFrame;
         }
 
@@ -70,7 +68,7 @@ contract AttestationJudge is IPart, Attestations {
             vs := mload(add(at, 32))
         }
 
-        bytes32 digest = _digest(a.checkpoint.slot, kind, a.checkpoint.payloadHash);
+        bytes32 digest = _digest(a.checkpoint.slot, a.checkpoint.payloadHash);
         if (Signatures.recover(digest, r, vs) == a.committee[member]) revert AttestationIsGood(member);
         return Fault.BadAttestation;
     }
@@ -95,8 +93,8 @@ contract AttestationJudge is IPart, Attestations {
 
     /// Refuses anything but a quorum's attestations of a checkpoint.
     function checkCertificate(Certificate calldata c, uint256 slot, bytes32 payloadHash) external view {
-        if (!_isExecuted(c.kind)) revert NotExecuted(c.kind);
-        _checkQuorum(_digest(slot, c.kind, payloadHash), c.committee, c.signers, c.signatures);
+        if (c.kind != EXECUTED) revert NotExecuted(c.kind);
+        _checkQuorum(_digest(slot, payloadHash), c.committee, c.signers, c.signatures);
     }
 
     /// What a member signs with its lock vote: that it holds these blobs, and that they are the checkpoint's data.
@@ -132,13 +130,8 @@ contract AttestationJudge is IPart, Attestations {
     }
 
     /// What a member signs of a checkpoint.
-    function _digest(uint256 slot, uint256 kind, bytes32 payloadHash) private view returns (bytes32) {
-        return Signatures.digest(_domain, keccak256(abi.encode(ATTESTATION_TYPE, slot, kind, payloadHash)));
-    }
-
-    /// Whether attestations of a kind vouch for the execution of a checkpoint.
-    function _isExecuted(uint256 kind) private pure returns (bool) {
-        return kind == EXECUTED || kind >= FIRST_PREFIX;
+    function _digest(uint256 slot, bytes32 payloadHash) private view returns (bytes32) {
+        return Signatures.digest(_domain, keccak256(abi.encode(ATTESTATION_TYPE, slot, EXECUTED, payloadHash)));
     }
 
     function _popCount(uint256 bits) private pure returns (uint256 count) {

@@ -51,7 +51,7 @@ abstract contract Attestations {
         bytes signatures;
         /// Not read. Version 2 has the replaced tip's header here, and both versions take the same calldata.
         bytes replaced;
-        /// Where the checkpoint takes the place of the pending tip: the tip and the checkpoint below it. Else empty.
+        /// For `drop`: the wrong checkpoint and the one below it. Else not read.
         Checkpoint[] records;
     }
 
@@ -59,7 +59,7 @@ abstract contract Attestations {
         MalformedFrame,
         TooFewAttestations,
         BadAttestation,
-        /// Nothing is wrong with it, but another one in its place is locked.
+        /// Only older versions replace a tip by a locked checkpoint.
         Replaced,
         /// The committee has given it up, and the provers will not prove it.
         Dropped,

@@ -69,6 +69,6 @@ abstract contract Authority is Challenges {
     }
 
     function _isInTrouble() private view returns (bool) {
-        return _vetoes.length != 0 || _isStalled();
+        return _isVetoed() || _isStalled();
     }
 }

@@ -6,29 +6,44 @@ import {CheckpointChain} from "./CheckpointChain.sol";
 import {Term} from "./Term.sol";
 
 /// Which proofs may pay. A veto takes no checkpoint back at once, since one key could then undo final transactions.
-/// It stops the payouts under its proof and under all later ones, which build on it.
+/// It holds the payouts under its proof and under all later ones, which build on it. A lone veto does not hold a proof
+/// that the standby has upheld.
 abstract contract Challenges is CheckpointChain {
     error NotProven(uint256 number);
-    error NoVeto(address verifier);
 
     event VetoLifted(address indexed verifier);
     event VerifierChanged(address indexed verifier);
 
     uint256 private constant MOST_SLACK = 2 days;
 
-    function _liftVeto(address verifier) internal {
-        uint256 place = _vetoOf(verifier);
-        if (place == _vetoes.length) revert NoVeto(verifier);
+    function _liftVeto(uint256 place) internal {
+        uint256 held = _unvetoed();
+        emit VetoLifted(_vetoes[place].verifier);
         _vetoes[place] = _vetoes[_vetoes.length - 1];
         _vetoes.pop();
-        _exitsResumedAt = uint64(block.timestamp);
-        emit VetoLifted(verifier);
+        _noteRelease(held);
+    }
+
+    /// Ends the vetoes of keys that are no provers any more, once the standby has found their proofs true.
+    function _liftStaleVetoes() internal {
+        for (uint256 place = _vetoes.length; place != 0; --place) {
+            if (_vetoes[place - 1].proof < _upheld && !_mayVeto(_vetoes[place - 1].verifier)) _liftVeto(place - 1);
+        }
+    }
+
+    /// Records how long a proof was held, if it is free now. A veto that falls within the time of a proof holds no
+    /// change back, or a prover could prevent its own replacement by vetoes in the last second.
+    /// @param held The number of proofs that were not held before.
+    function _noteRelease(uint256 held) internal {
+        if (_unvetoed() == held) return;
+        uint256 due = _proofs[held].payableAt;
+        if (block.timestamp >= due) _releasedAt = uint64(block.timestamp);
+        if (block.timestamp > due + _provingTime) _exitsResumedAt = uint64(block.timestamp);
     }
 
     /// The end of a proof's challenge period, in seconds since 1970.
-    function _payableAt(uint256 index) internal view returns (uint64 time) {
-        time = _proofs[index].payableAt;
-        if (index >= _reopenedFrom && time < _reopenedUntil) time = _reopenedUntil;
+    function _payableAt(uint256 index) internal view returns (uint256) {
+        return _endOf(_proofs[index].payableAt, _proofs[index].payableIn);
     }
 
     /// Seconds from a forced withdrawal's message on L1 to its payment.
@@ -48,11 +63,9 @@ abstract contract Challenges is CheckpointChain {
 
     /// Whether an unproven checkpoint has waited for the standby's delay, or for as long as proving takes if a message
     /// has. A proof of a few checkpoints does not begin that anew. A late posting does, if no older checkpoint waits.
-    /// A chain whose end is announced for lack of a proof has no time left to wait.
     function _isStandbyDue() internal view returns (bool) {
         uint256 tips_ = _tips;
         if (address(_standby) == address(0) || tips_ & FIELD_MASK == (tips_ >> 120) & FIELD_MASK) return false;
-        if (_closeAnnouncedAt >= _provenAt() + _closeDelay) return true;
         uint256 since = _genesisTime + ((tips_ >> 160) + 1) * _slotDuration;
         if (since < _caughtUpAt) since = _caughtUpAt;
         uint256 delay = _terms[Term.StandbyDelay];
@@ -62,11 +75,6 @@ abstract contract Challenges is CheckpointChain {
     /// Seconds for which the message after so many could have been proven. A revocation returns weeks of messages.
     function _provableFor(uint256 consumed) internal view returns (uint256) {
         return Math.min(_waitAfter(consumed), block.timestamp - _revokedAt());
-    }
-
-    /// The time of the newest proof or revocation, in seconds since 1970; genesis before the first.
-    function _provenAt() internal view returns (uint256) {
-        return Math.max(_proven >> 80, _genesisTime);
     }
 
     /// The time of the last revocation, in seconds since 1970; zero for none.
@@ -83,16 +91,25 @@ abstract contract Challenges is CheckpointChain {
         while (place < _vetoes.length && _vetoes[place].verifier != verifier) ++place;
     }
 
-    /// @return count The number of proofs below every veto.
-    /// @return since When the oldest veto of the next proof was cast, in seconds since 1970; zero without a veto.
-    function _unvetoed() internal view returns (uint256 count, uint256 since) {
-        count = _proofs.length;
+    /// The number of proofs that no veto holds. They are the first ones.
+    function _unvetoed() internal view returns (uint256) {
+        (uint256 lowest, uint256 second) = (_proofs.length, _proofs.length);
         for (uint256 i; i < _vetoes.length; ++i) {
-            Veto storage veto = _vetoes[i];
-            if (veto.proof < count || (veto.proof == count && veto.castAt < since)) {
-                (count, since) = (veto.proof, veto.castAt);
-            }
+            uint256 proof = _vetoes[i].proof;
+            (lowest, second) = (Math.min(lowest, proof), Math.min(second, Math.max(lowest, proof)));
         }
+
+        return Math.min(Math.max(lowest, _upheld), second);
+    }
+
+    function _isVetoed() internal view returns (bool) {
+        return _unvetoed() != _proofs.length;
+    }
+
+    /// What provers approve to say something about a checkpoint.
+    /// @param checkpoint The hash that is kept for it, or for the last one of its batch.
+    function _statement(bytes32 kind, uint256 number, bytes32 checkpoint) internal view returns (bytes32) {
+        return keccak256(abi.encode(kind, block.chainid, address(this), number, checkpoint));
     }
 
     /// The index of the proof that covers a checkpoint.

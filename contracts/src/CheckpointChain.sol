@@ -107,6 +107,12 @@ abstract contract CheckpointChain is CommitteeChecks, InboxChecks, Attestations 
         return (_insideBatch[number >> 8] >> (number & 255)) & 1 != 0;
     }
 
+    /// The checkpoint itself, or the last one of its batch.
+    function _entryOf(uint256 number) internal view returns (uint256) {
+        while (_isInsideBatch(number)) ++number;
+        return number;
+    }
+
     function _pruneDue(uint256 tips_) internal view returns (bool) {
         return
             tips_ & FIELD_MASK != (tips_ >> 120) & FIELD_MASK &&

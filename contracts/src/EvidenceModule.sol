@@ -50,7 +50,7 @@ contract EvidenceModule is Module, Stakes, Challenges, Faults {
 
     bytes32 private constant DROP = keccak256("drop");
     bytes32 private constant ROLL_BACK_TYPE = keccak256("RollBack(bytes32 statement)");
-    uint256 private constant FALSE_CLAIM_FAULT = 253;
+    uint256 private constant FALSE_SKIP_FAULT = 253;
     uint256 private constant WITHHOLDING_FAULT = 254;
     uint256 private constant PUBLICATION_FAULT = 255;
 
@@ -234,18 +234,18 @@ contract EvidenceModule is Module, Stakes, Challenges, Faults {
     /// What a prover approves to say that it will never endorse an unproven checkpoint.
     function dropStatement(uint256 number) public view returns (bytes32) {
         _checkPending(number, _tips);
-        return keccak256(abi.encode(DROP, block.chainid, address(this), number, _kept(_entryOf(number))));
+        return _statement(DROP, number, _kept(_entryOf(number)));
     }
 
     function _slashProven(bytes calldata evidence) private {
         (bool isProven, bytes memory answer) = _faultJudge.staticcall(evidence);
         if (!isProven) _revertWith(answer);
         Verdict memory v = abi.decode(answer, (Verdict));
-        bool isClaim = v.kind == FALSE_ENTRY || v.kind == SKIPPED_COMMIT;
-        if (isClaim && v.slot < _skipsFreeBefore) revert RolledBackSince(v.slot);
+        bool isSkip = v.kind == SKIPPED_COMMIT;
+        if (isSkip && v.slot < _skipsFreeBefore) revert RolledBackSince(v.slot);
         emit EquivocationProven(v.validator, v.kind, v.slot, v.first, v.second);
-        // One false claim denies many votes or commits, and its key repeats it in every slot.
-        if (isClaim && !_punish(v.validator, FALSE_CLAIM_FAULT, uint256(v.second)))
+        // One false skip denies many commits, and its key repeats it in every slot.
+        if (isSkip && !_punish(v.validator, FALSE_SKIP_FAULT, uint256(v.second)))
             revert AlreadyPunished(v.validator, v.slot);
         _charge(v.validator, v.kind, v.slot, _terms[Term.EquivocationPenalty]);
     }
@@ -294,12 +294,6 @@ contract EvidenceModule is Module, Stakes, Challenges, Faults {
 
     function _objects(IProofVerifier provers, bytes32 statement, bytes calldata proof) private view returns (bool) {
         return provers.verify(statement, proof) || provers.isBlocking(statement, proof);
-    }
-
-    /// The pending checkpoint itself, or the last one of its batch.
-    function _entryOf(uint256 number) private view returns (uint256) {
-        while (_isInsideBatch(number)) ++number;
-        return number;
     }
 
     /// Remembers a fault; false where it is known already.

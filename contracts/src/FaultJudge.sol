@@ -3,7 +3,6 @@ pragma solidity 0.8.37;
 
 import {Faults} from "./Faults.sol";
 import {IPart} from "./IPart.sol";
-import {IRollup} from "./IRollup.sol";
 import {Signatures} from "./Signatures.sol";
 
 /// Says what signatures prove, and against whom. Every function gives a verdict or reverts with the reason, and changes nothing: the rollup that asks takes the stake.
@@ -11,20 +10,16 @@ contract FaultJudge is IPart, Faults {
     // Numbers of the kinds in every encoding of the protocol.
     uint8 private constant FLASHBLOCK = 1;
     uint8 private constant CHUNK_PROPOSAL = 2;
-    uint8 private constant CHECKPOINT_PROPOSAL = 3;
     uint8 private constant CHUNK_ATTESTATION = 4;
     uint8 private constant CHECKPOINT_ATTESTATION = 5;
     uint8 private constant CHECKPOINT_PUBLICATION = 9;
 
-    uint8 private constant LOCKED = 3;
     uint8 private constant COMMIT = 7;
 
     bytes32 private constant FLASHBLOCK_TYPE = keccak256("Flashblock(uint64 slot,uint32 chunk,uint32 index,bytes32 payloadHash)");
     bytes32 private constant CHUNK_PROPOSAL_TYPE = keccak256("ChunkProposal(uint64 slot,uint32 index,bytes32 payloadHash)");
-    bytes32 private constant CHECKPOINT_PROPOSAL_TYPE = keccak256("CheckpointProposal(uint64 slot,bytes32 payloadHash)");
     bytes32 private constant CHUNK_ATTESTATION_TYPE = keccak256("ChunkAttestation(uint64 slot,address producer,uint32 index,uint8 kind,bytes32 payloadHash)");
     bytes32 private constant CHECKPOINT_ATTESTATION_TYPE = keccak256("CheckpointAttestation(uint64 slot,uint8 kind,bytes32 payloadHash)");
-    bytes32 private constant SLOT_ENTRY_TYPE = keccak256("SlotEntry(uint64 slot,uint64 unlockedFrom)");
     bytes32 private constant SKIP_TYPE = keccak256("Skip(uint64 slot,uint32 index,uint64 toSlot)");
     bytes32 private constant PUBLICATION_TYPE = keccak256("CheckpointPublication(uint64 slot,bytes32 payloadHash,bytes32 blobsHash)");
 
@@ -35,8 +30,8 @@ contract FaultJudge is IPart, Faults {
 
     /// @param chainId Of the L2.
     constructor(uint256 chainId) {
-        // With its version, because the judge of version 3 has the same argument and knows no skips.
-        partId = keccak256(abi.encode("FaultJudge 4", chainId));
+        // With its version, because older judges have the same argument and other rules.
+        partId = keccak256(abi.encode("FaultJudge 5", chainId));
         _chainId = chainId;
     }
 
@@ -46,31 +41,6 @@ contract FaultJudge is IPart, Faults {
         address signer = _signer(position, first);
         _checkSame(signer, _signer(position, second));
         return Verdict(signer, position.kind, position.slot, first.payloadHash, second.payloadHash);
-    }
-
-    /// A vote to lock a checkpoint, and the same key's entry of a later slot that denies it. In which order they were
-    /// signed does not matter. It is a fault only where the chain has passed the checkpoint by: to deny a vote for one
-    /// that is on L1 frees nobody from a lock, and is what a key does that has lost its records.
-    /// @param slot Of the checkpoint.
-    /// @param entered The later slot.
-    /// @param unlockedFrom What the entry says: the first slot above all whose checkpoints the signer has attested or
-    /// locked.
-    /// @param gap The proven checkpoints around the slot.
-    function slashFalseEntry(
-        uint64 slot,
-        SignedMessage calldata vote,
-        uint64 entered,
-        uint64 unlockedFrom,
-        bytes32 r,
-        bytes32 vs,
-        Gap calldata gap
-    ) external view returns (Verdict memory) {
-        if (slot >= entered || slot < unlockedFrom) revert EntryIsTrue(slot);
-        if (!_isPassedBy(slot, gap)) revert NotPassedBy(vote.payloadHash);
-        address signer = _signer(Position(CHECKPOINT_ATTESTATION, slot, address(0), 0, 0, LOCKED), vote);
-        bytes32 entry = _digestOf("SlotEntry", keccak256(abi.encode(SLOT_ENTRY_TYPE, entered, unlockedFrom)));
-        _checkSame(signer, _recover(entry, r, vs));
-        return Verdict(signer, FALSE_ENTRY, slot, vote.payloadHash, bytes32(uint256(unlockedFrom)));
     }
 
     /// A commit of a view, and the same key's skip of views that include it, in either order. A stand-in is no skip.
@@ -89,15 +59,6 @@ contract FaultJudge is IPart, Faults {
         bytes32 digest = _digestOf("Skip", keccak256(abi.encode(SKIP_TYPE, skip.slot, skip.index, skip.toSlot)));
         _checkSame(signer, _recover(digest, skip.r, skip.vs));
         return Verdict(signer, SKIPPED_COMMIT, slot, commit.payloadHash, bytes32((1 << 255) | from));
-    }
-
-    function _isPassedBy(uint256 slot, Gap calldata gap) private view returns (bool) {
-        // Checkpoint 0 has the slot 0 without taking it.
-        return
-            (gap.below.slot < slot || gap.number == 0) &&
-            slot < gap.above.slot &&
-            IRollup(msg.sender).provenHash(gap.number) == keccak256(abi.encode(gap.below)) &&
-            IRollup(msg.sender).provenHash(gap.number + 1) == keccak256(abi.encode(gap.above));
     }
 
     function _checkSame(address signer, address other) private pure {
@@ -128,10 +89,6 @@ contract FaultJudge is IPart, Faults {
 
         if (kind == CHUNK_PROPOSAL) {
             return _digestOf("ChunkProposal", keccak256(abi.encode(CHUNK_PROPOSAL_TYPE, p.slot, p.chunk, m.payloadHash)));
-        }
-
-        if (kind == CHECKPOINT_PROPOSAL) {
-            return _digestOf("CheckpointProposal", keccak256(abi.encode(CHECKPOINT_PROPOSAL_TYPE, p.slot, m.payloadHash)));
         }
 
         if (kind == CHUNK_ATTESTATION) {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
-import {Checkpoint} from "./Checkpoint.sol";
-
 /// What evidence of a fault consists of, and how it is refused.
 abstract contract Faults {
     /// What two messages must have in common. Fields that the kind lacks are zero.
@@ -45,24 +43,12 @@ abstract contract Faults {
         bytes32 second;
     }
 
-    /// Two proven checkpoints in a row. The chain has none for the slots between them.
-    struct Gap {
-        /// Of the lower one.
-        uint256 number;
-        Checkpoint below;
-        Checkpoint above;
-    }
-
     error SamePayload(bytes32 payloadHash);
     error DifferentSigners(address first, address second);
     error BadPosition();
     error UnknownKind(uint8 kind);
-    error NotPassedBy(bytes32 payloadHash);
-    error EntryIsTrue(uint64 slot);
     error NotSkipped(uint64 slot, uint32 index);
 
-    /// The kind of a verdict on a false entry. It is no kind of message.
-    uint8 internal constant FALSE_ENTRY = 101;
-    /// The same for a commit that its signer has skipped.
+    /// The kind of a verdict on a commit that its signer has skipped. It is no kind of message.
     uint8 internal constant SKIPPED_COMMIT = 102;
 }

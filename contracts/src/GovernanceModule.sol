@@ -21,7 +21,6 @@ contract GovernanceModule is Module, Authority {
     error GenesisIsFixed();
     error OnlyGuardian(address caller);
     error StandbyHasTakenOver();
-    error AlreadyOverruled(address verifier);
     error PauseTooSoon(uint256 earliest);
     error NotPaused();
     error ForkTooSoon(uint256 time, uint256 earliest);
@@ -34,7 +33,6 @@ contract GovernanceModule is Module, Authority {
     event CouncilChanged(address indexed council);
     event AdmissionChanged(address indexed account, bool isAdmitted);
     event GuardianChanged(address indexed guardian);
-    event VerifierOverruled(address indexed verifier);
     event ForkScheduled(bytes32 indexed name, uint256 time);
     event PauseChanged(uint256 until);
 
@@ -114,18 +112,17 @@ contract GovernanceModule is Module, Authority {
 
     /// Changes the provers and their threshold, or the kind of proof. It waits for users to be able to leave like any
     /// other change, although lost provers stall the chain: an owner could stall it on purpose, and name itself.
-    /// After a take-over the standby goes back to its place, and the provers that have failed lose their veto.
+    /// After a take-over the standby goes back to its place, and the provers that have failed lose the right to veto.
     function setVerifier(IProofVerifier verifier) external onlyThroughRollup mends {
         if (address(verifier).code.length == 0) revert BadParameter("verifier");
         if (_isTakenOver) _setStandby(_isSwapped ? _verifier : _standby);
         if (address(verifier) == address(_standby)) _setStandby(IProofVerifier(address(0)));
-        // A prover that stays must not get its veto back by a change of the others.
-        if (!verifier.mayVeto(_overruled)) delete _overruled;
         _verifier = verifier;
+        _liftStaleVetoes();
         emit VerifierChanged(address(verifier));
     }
 
-    /// Names the provers that take over when proofs stop; zero for none.
+    /// Names the provers that decide a lone veto, and take over when proofs stop; zero for none.
     function setStandby(IProofVerifier standby) external onlyThroughRollup {
         _checkGovernedMend();
         // It would remove the former provers and their veto, and leave those that the owner meant to remove.
@@ -205,27 +202,6 @@ contract GovernanceModule is Module, Authority {
         if (_revocations.length != 0) _portal.deleteVetoedOutputs();
     }
 
-    /// Lifts a prover's veto, if it has one, and takes its right to another. It is the remedy for one bad key, so the
-    /// governor can do it to one prover until a setVerifier drops that one. The council can lift any veto. The other
-    /// provers get a whole challenge period again.
-    function overrule(address verifier) external onlyThroughRollup {
-        if (!_isCouncil()) {
-            _checkGovernor();
-            if (_overruled != address(0)) revert AlreadyOverruled(_overruled);
-        }
-
-        uint256 place = _vetoOf(verifier);
-        // Executed after a setVerifier that drops this prover, it would use up the new verifier's only one.
-        if (_mayVeto(verifier)) _overruled = verifier;
-        else if (msg.sender == _governor || place == _vetoes.length) revert BadParameter("verifier");
-        emit VerifierOverruled(verifier);
-        if (place == _vetoes.length) return;
-        uint40 from = _vetoes[place].proof;
-        if (block.timestamp >= _reopenedUntil || from < _reopenedFrom) _reopenedFrom = from;
-        _reopenedUntil = uint64(block.timestamp + _terms[Term.ChallengePeriod]);
-        _liftVeto(verifier);
-    }
-
     /// Stops all payouts of the portal for maxPause. The chain and its deposits go on. The guardian can do it once in a
     /// governance delay, and the council whenever the chain is in trouble.
     function pause() external onlyThroughRollup {
@@ -293,11 +269,6 @@ contract GovernanceModule is Module, Authority {
     /// False under a veto and on a stalled chain, and afterwards until a forced withdrawal and a pause could be over.
     function usersCanLeave() external view returns (bool) {
         return _usersCanLeave();
-    }
-
-    /// The prover that has lost its veto; zero for none.
-    function overruled() external view returns (address) {
-        return _overruled;
     }
 
     /// @return account The council; zero for none.

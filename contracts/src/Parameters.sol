@@ -46,8 +46,8 @@ struct Parameters {
     uint32 forcedAfter;
     /// Seconds from a withdrawal's proof to its payment.
     uint64 withdrawalDelay;
-    /// Seconds without a proof, or under a veto, after which anyone may announce the end of the chain, so that its
-    /// users get their money without it: at least the time in which a proof can come, and the challenge period.
+    /// Seconds without a proof, or under a veto, after which anyone may end the chain, so that its users get their
+    /// money without it: at least the time in which a proof can come, and the challenge period.
     uint64 closeDelay;
     /// Chunks of a slot, from 1.
     uint32 maxChunks;
@@ -65,7 +65,7 @@ struct Parameters {
     uint64 absenceWindow;
     /// Seconds from a proof to the first payout under it. Until then a verifier can veto it.
     uint64 challengePeriod;
-    /// The same once all verifiers have signed the proof; at most challengePeriod.
+    /// The same once all provers of two implementations have signed the proof; at most challengePeriod.
     uint64 shortChallengePeriod;
     /// Schedules changes; zero for nobody.
     address owner;
@@ -80,11 +80,14 @@ struct Parameters {
     /// Slots that the chain may run ahead of L1 on locked checkpoints; 0 for none. Two fewer, at most, than forcedAfter
     /// and than the slots of committeeLag epochs, and at most the slots of proofWindow epochs.
     uint32 maxBacklog;
-    /// The provers that take over when proofs have stopped; zero for none.
+    /// The provers that decide a lone veto, and take over when proofs have stopped; zero for none.
     IProofVerifier standby;
     /// Seconds without a proof after which they can. With a standby it is longer than proving takes, and shorter than
     /// the proof window.
     uint64 standbyDelay;
     /// Holds payouts and installs a mend, but only while the chain is stalled or vetoed; zero for nobody.
     address council;
+    /// Seconds between L1's blocks, by which the challenge period and the close delay count blocks too; zero for an L1
+    /// whose clock is moved by tests.
+    uint32 l1BlockTime;
 }

@@ -7,11 +7,9 @@ struct Payout {
     uint256 challengedUntil;
     /// The end of the last pause.
     uint256 pausedUntil;
-    /// When any veto was last lifted.
+    /// When a veto or a stall last ceased to hold payouts.
     uint256 vetoLiftedAt;
     /// Seconds that the challenge of a new proof lasts.
     uint256 challengePeriod;
     bool isVetoed;
-    /// The end of its proof's long challenge period, also where all verifiers have shortened it.
-    uint256 longChallengeUntil;
 }

@@ -40,8 +40,8 @@ contract Portal is OutputOracle {
         uint64 timestamp;
         uint64 l2OutputIndex;
         uint64 checkpoint;
-        /// Its value in whole gwei, for the daily share.
-        uint64 amount;
+        /// Version 4 has left an amount here.
+        uint64 retired;
         /// When a second proof has made it pay sooner; zero if none has.
         uint64 hastenedAt;
     }
@@ -50,8 +50,7 @@ contract Portal is OutputOracle {
     struct Waits {
         /// The end of the withdrawal's own delay; zero while it is not proven.
         uint256 delayedUntil;
-        /// The end of the challenge period of the state that it is proven against: the long one while the withdrawal
-        /// is above what is left of the daily share.
+        /// The end of the challenge period of the state that it is proven against.
         uint256 challengedUntil;
         uint256 pausedUntil;
         /// From when its sender may redirect it.
@@ -63,7 +62,6 @@ contract Portal is OutputOracle {
     error AlreadyPaid(bytes32 id);
     error AlreadyProven(bytes32 withdrawalHash);
     error CallFailed(address target, bytes reason);
-    error InChallengePeriod(uint256 number, uint256 payableAt);
     error MessageConsumed(uint256 index);
     error NothingToRedirect();
     error NotReady(bytes32 withdrawalHash, uint256 readyAt);
@@ -91,9 +89,6 @@ contract Portal is OutputOracle {
     uint64 private constant RECEIVE_GAS = 100_000;
     /// Most bytes of a target's revert data that are passed on. Copying costs the caller gas.
     uint256 private constant MAX_REASON = 256;
-    /// One part in so many of the portal's ether is its daily share: what can leave before the long challenge period
-    /// is over. A bug that all provers have thus leaves a council time to save the rest.
-    uint256 private constant SHARES = 10;
     uint256 private constant NEVER = type(uint256).max;
 
     // solhint-disable-next-line var-name-mixedcase
@@ -105,8 +100,7 @@ contract Portal is OutputOracle {
     mapping(bytes32 => bool) public finalizedWithdrawals;
     /// Balances and deposits that were paid out after the end of the chain, by the hash of what they are.
     mapping(bytes32 => bool) private _paid;
-    /// When the daily share is whole again, in seconds since 1970. It grows back evenly within a day.
-    uint256 private _shareWholeAt;
+    uint256 private _retiredShare;
 
     /// @param rollup_ The core, which is deployed later.
     /// @param delay Seconds from a withdrawal's proof to its payment.
@@ -152,8 +146,8 @@ contract Portal is OutputOracle {
     }
 
     /// Shows that a withdrawal is in the state of an output; its delay begins. A second proof is taken only where it
-    /// pays sooner than the first, and no later whatever becomes of the daily share. So nobody can put a payment off,
-    /// and a first proof against a needlessly young state can be replaced. The delay begins anew only after a veto.
+    /// pays sooner than the first. So nobody can put a payment off, and a first proof against a needlessly young state
+    /// can be replaced. The delay begins anew only after a veto.
     function proveWithdrawalTransaction(
         WithdrawalTransaction calldata withdrawal,
         uint256 l2OutputIndex,
@@ -164,18 +158,15 @@ contract Portal is OutputOracle {
         StoredOutput storage output = _outputs[l2OutputIndex];
         if (l2OutputIndex >= nextOutputIndex() || output.outputRoot != outputRoot) revert OutputMismatch(l2OutputIndex);
         bytes32 id = hashOf(withdrawal);
-        (uint256 earliest, uint256 latest) = _dueBetween(_proven[id]);
-        _proven[id] = ProvenWithdrawal(
-            outputRoot,
-            latest == NEVER ? uint64(block.timestamp) : _proven[id].timestamp,
-            uint64(l2OutputIndex),
-            output.checkpoint,
-            uint64(Math.min(withdrawal.value / 1 gwei, type(uint64).max)),
-            latest == NEVER ? 0 : uint64(block.timestamp)
-        );
-        if (latest != NEVER) {
-            (uint256 from, uint256 to) = _dueBetween(_proven[id]);
-            if (from > earliest || to >= latest) revert AlreadyProven(id);
+        ProvenWithdrawal storage proven = _proven[id];
+        uint256 due = _dueAt(proven);
+        (proven.outputRoot, proven.l2OutputIndex) = (outputRoot, uint64(l2OutputIndex));
+        proven.checkpoint = output.checkpoint;
+        if (due == NEVER) {
+            (proven.timestamp, proven.hastenedAt) = (uint64(block.timestamp), 0);
+        } else {
+            proven.hastenedAt = uint64(block.timestamp);
+            if (_dueAt(proven) >= due) revert AlreadyProven(id);
         }
 
         // The place of a mapping's value in slot 0.
@@ -287,11 +278,9 @@ contract Portal is OutputOracle {
         waits.isVetoed = payout.isVetoed;
         if (!isProven) return waits;
         waits.delayedUntil = proven.timestamp + FINALIZATION_PERIOD_SECONDS;
-        uint256 surelyAt = Math.max(payout.challengedUntil, payout.longChallengeUntil);
-        bool isAboveShare = _shareWholeAfter(proven.amount) > block.timestamp + 1 days;
-        waits.challengedUntil = isAboveShare ? surelyAt : payout.challengedUntil;
-        // The sender could use the share up, or bring a second proof. Neither may shorten the receiver's time.
-        uint256 due = Math.max(Math.max(waits.delayedUntil, surelyAt), proven.hastenedAt);
+        waits.challengedUntil = payout.challengedUntil;
+        // The sender could bring a second proof, which must not shorten the receiver's time.
+        uint256 due = Math.max(Math.max(waits.delayedUntil, waits.challengedUntil), proven.hastenedAt);
         uint256 openSince = Math.max(due, Math.max(payout.pausedUntil, payout.vetoLiftedAt));
         waits.redirectableAt = openSince + payout.challengePeriod + FINALIZATION_PERIOD_SECONDS;
     }
@@ -310,16 +299,7 @@ contract Portal is OutputOracle {
         if (block.timestamp < readyAt) revert NotReady(id, readyAt);
         if (finalizedWithdrawals[id]) revert AlreadyPaid(id);
         rollup.releasePayouts(proven.checkpoint);
-        if (proven.amount != 0) _takeShare(proven);
         finalizedWithdrawals[id] = true;
-    }
-
-    /// Counts a payment against the daily share, unless the long challenge period of its state is over.
-    function _takeShare(ProvenWithdrawal storage proven) private {
-        uint256 until = rollup.payoutOf(proven.checkpoint).longChallengeUntil;
-        if (block.timestamp >= until) return;
-        _shareWholeAt = _shareWholeAfter(proven.amount);
-        if (_shareWholeAt > block.timestamp + 1 days) revert InChallengePeriod(proven.checkpoint, until);
     }
 
     /// Calls a withdrawal's target with at least and at most so much gas.
@@ -378,22 +358,13 @@ contract Portal is OutputOracle {
         return true;
     }
 
-    /// When a withdrawal pays if no pause stands: with room in the daily share, and without. Never under a veto, or
-    /// before its proof.
-    function _dueBetween(ProvenWithdrawal storage proven) private view returns (uint256 earliest, uint256 latest) {
-        if (!_isProven(proven)) return (NEVER, NEVER);
+    /// When a withdrawal pays if no pause stands. Never under a veto, or before its proof.
+    function _dueAt(ProvenWithdrawal storage proven) private view returns (uint256) {
+        if (!_isProven(proven)) return NEVER;
         Payout memory payout = rollup.payoutOf(proven.checkpoint);
-        if (payout.isVetoed) return (NEVER, NEVER);
-        earliest = Math.max(proven.timestamp + FINALIZATION_PERIOD_SECONDS, payout.challengedUntil);
-        earliest = Math.max(earliest, block.timestamp);
-        latest = proven.amount == 0 ? earliest : Math.max(earliest, payout.longChallengeUntil);
-    }
-
-    /// When the daily share would be whole again after a payment of so many gwei. Rounded up, so that many small
-    /// payments never add up to more.
-    function _shareWholeAfter(uint256 amount) private view returns (uint256) {
-        uint256 used = Math.ceilDiv(amount * 1 gwei * SHARES * 1 days, Math.max(address(this).balance, 1));
-        return Math.max(_shareWholeAt, block.timestamp) + used;
+        if (payout.isVetoed) return NEVER;
+        uint256 delayedUntil = proven.timestamp + FINALIZATION_PERIOD_SECONDS;
+        return Math.max(Math.max(delayedUntil, payout.challengedUntil), block.timestamp);
     }
 
     function _checkRollup() private view {

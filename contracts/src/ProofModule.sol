@@ -5,6 +5,7 @@ import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
 import {Challenges} from "./Challenges.sol";
 import {Checkpoint} from "./Checkpoint.sol";
 import {IProofVerifier} from "./IProofVerifier.sol";
+import {IProvers} from "./IProvers.sol";
 import {Links} from "./Links.sol";
 import {Module} from "./Module.sol";
 import {Parameters} from "./Parameters.sol";
@@ -23,9 +24,6 @@ contract ProofModule is Module, Challenges {
     }
 
     error ChainAlive(uint256 provenAt, uint256 closable);
-    error NotAnnounced();
-    error AlreadyAnnounced(uint256 announcedAt);
-    error NoticeRunning(uint256 untilTime, uint256 untilBlock);
     error NothingToRevoke();
     error NoSecondRevocation();
     error JustRevoked();
@@ -36,20 +34,22 @@ contract ProofModule is Module, Challenges {
     error AlreadyConfirmed(uint256 number);
     error NotAVerifier(address account);
     error AlreadyVetoed(uint256 number);
+    error NoVeto(address verifier);
+    error NothingToJudge(uint256 number);
     error ChallengePeriodOver(uint256 number);
     error InChallengePeriod(uint256 number, uint256 payableAt);
     error RootVetoed(uint256 number);
     error PayoutsPaused(uint256 until);
 
-    event CloseAnnounced(uint256 untilTime, uint256 untilBlock);
     event ChainEnded(uint256 number);
     event EpochProven(uint256 indexed from, uint256 indexed to, bytes32 payloadHash);
     event ProofConfirmed(uint256 indexed to, uint256 payableAt);
     event ProofVetoed(address indexed verifier, uint256 indexed from);
+    event ProofJudged(uint256 indexed number, bool isTrue);
 
     bytes32 private constant WARM = bytes32(uint256(1));
-    /// Seconds between Ethereum's blocks.
-    uint256 private constant L1_BLOCK_TIME = 12;
+    bytes32 private constant UPHOLD = keccak256("uphold");
+    bytes32 private constant REFUTE = keccak256("refute");
 
     constructor(Parameters memory p, Links memory links) Module("ProofModule", p, links) {}
 
@@ -97,21 +97,23 @@ contract ProofModule is Module, Challenges {
         bytes32 statement = known.statement;
         if (statement == 0) revert AlreadyConfirmed(number);
         if (!_isUnanimous(statement, proof)) revert ProofRefused(statement);
-        uint256 shortened = block.timestamp + _terms[Term.ShortChallengePeriod];
-        if (shortened < known.payableAt) known.payableAt = uint64(shortened);
+        (uint64 time, uint40 l1Block) = _challengeEnd(true);
+        if (time < known.payableAt) known.payableAt = time;
+        if (l1Block < known.payableIn) known.payableIn = l1Block;
         known.statement = 0;
         emit ProofConfirmed(known.to, known.payableAt);
     }
 
-    /// Stops the payouts under a proof and all later ones, by a verifier, in the proof's challenge period. A verifier
-    /// has one veto, which it can move to an earlier proof.
+    /// Stops the payouts under a proof and all later ones, by a verifier, in the proof's challenge period or while
+    /// it is held. A verifier has one veto, which it can move to an earlier proof.
     /// @param number Of a checkpoint that the proof covers.
     function veto(uint256 number) public onlyThroughRollup {
         _checkOpen();
-        if (msg.sender == _overruled || !_mayVeto(msg.sender)) revert NotAVerifier(msg.sender);
+        if (!_mayVeto(msg.sender)) revert NotAVerifier(msg.sender);
         uint256 index = _proofOf(number);
         // A chain that ended below a proof that has paid would pay that money again.
-        if (block.timestamp >= _payableAt(index) || index < _proofsPaid) revert ChallengePeriodOver(number);
+        bool isOver = block.timestamp >= _payableAt(index) || index < _proofsPaid;
+        if (isOver && index < _unvetoed()) revert ChallengePeriodOver(number);
         uint256 place = _vetoOf(msg.sender);
         if (place == _vetoes.length) _vetoes.push();
         else if (_vetoes[place].proof <= index) revert AlreadyVetoed(number);
@@ -128,19 +130,44 @@ contract ProofModule is Module, Challenges {
     }
 
     /// Takes the caller's own veto back.
-    function liftVeto() external onlyThroughRollup {
+    function liftVeto() public onlyThroughRollup {
         _checkOpen();
-        _liftVeto(msg.sender);
+        uint256 place = _vetoOf(msg.sender);
+        if (place == _vetoes.length) revert NoVeto(msg.sender);
+        _liftVeto(place);
     }
 
     /// The same, unless another proof has come. A veto holds all later proofs, so a lift that waited in a mempool would
     /// free one that its sender has not checked.
     /// @param provenTip The hash that is kept for the proven checkpoint.
     function liftVetoAt(bytes32 provenTip) external onlyThroughRollup {
-        _checkOpen();
         uint256 proven = (_tips >> 120) & FIELD_MASK;
         if (_kept(proven) != provenTip) revert CheckpointMismatch(proven);
-        _liftVeto(msg.sender);
+        liftVeto();
+    }
+
+    /// Records the standby's verdict, by anyone. No lone veto holds a proof that it has found true, nor an earlier one.
+    /// If it has found the first held proof false, that can be revoked at once.
+    /// @param number Of a true proof's last checkpoint; or of a false checkpoint, or the first one of its batch.
+    /// @param proof The standby's signatures; empty where it has approved on L1.
+    function judgeProof(uint256 number, bool isTrue, bytes calldata proof) external onlyThroughRollup {
+        _checkOpen();
+        (uint256 index, uint256 held) = (_proofOf(number), _unvetoed());
+        if (address(_standby) == address(0) || (isTrue ? index < _upheld : index != held || index + 1 == _refuted))
+            revert NothingToJudge(number);
+        bytes32 statement = isTrue
+            ? _statement(UPHOLD, _proofs[index].to, _proofs[index].checkpoint)
+            : _statement(REFUTE, number, _kept(_entryOf(number)));
+        // After a take-over the judges are the former provers. The key that has stopped them may be the one that
+        // vetoes, so those are enough whom no proof could do without.
+        bool isJudged = _standby.verify(statement, proof) ||
+            (isTrue && _isTakenOver && _standby.isBlocking(statement, proof));
+        if (!isJudged) revert ProofRefused(statement);
+        if (isTrue) _upheld = uint40(index + 1);
+        else _refuted = uint40(index + 1);
+        _noteRelease(held);
+        _liftStaleVetoes();
+        emit ProofJudged(number, isTrue);
     }
 
     /// Reverts unless the state of a checkpoint may pay now. Whoever pays calls it first, and from then on neither
@@ -149,31 +176,33 @@ contract ProofModule is Module, Challenges {
         if (block.timestamp < _pausedUntil) revert PayoutsPaused(_pausedUntil);
         if (number == 0) return;
         uint256 index = _proofOf(number);
-        (uint256 count, ) = _unvetoed();
-        if (index >= count) revert RootVetoed(number);
+        if (index >= _unvetoed()) revert RootVetoed(number);
         if (block.timestamp < _payableAt(index)) revert InChallengePeriod(number, _payableAt(index));
         if (index >= _proofsPaid) _proofsPaid = index + 1;
     }
 
-    /// Lets the chain go on from the last proof below every veto, by anyone, once a veto has stood for the close delay.
-    /// That delay outlasts the proof window, so the checkpoint after that proof has expired, and none can come back.
+    /// Lets the chain go on from the last proof that no veto holds, by anyone, once the standby has found the next one
+    /// false, or that has been held for the close delay.
     /// @param last The last checkpoint of that proof.
     function revokeProofs(Checkpoint calldata last) external onlyThroughRollup {
         _checkOpen();
-        if (_vetoes.length == 0) revert NothingToRevoke();
+        if (!_isVetoed()) revert NothingToRevoke();
         if (!_isRevocable()) revert NoSecondRevocation();
-        _checkOver(_closeDelay);
+        uint256 count = _unvetoed();
+        // A proof of an older version lacks its first slot, so its locks have to expire.
+        if (count + 1 != _refuted || _proofs[count].payableIn == 0) _checkOver(_closeDelay);
         (uint256 number, bytes32 hash) = _lastPaying();
         if (keccak256(abi.encode(last)) != hash) revert CheckpointMismatch(number);
 
         _portal.deleteVetoedOutputs();
-        (uint256 count, ) = _unvetoed();
+        _rolledBack[_proofs[count].firstSlot] = true;
+        while (_vetoes.length != 0) _liftVeto(0);
+        (_upheld, _refuted) = (uint40(Math.min(_upheld, count)), 0);
         // Thousands of proofs may go, so their words stay until they are overwritten.
         assembly ("memory-safe") {
             sstore(_proofs.slot, count)
         }
 
-        while (_vetoes.length != 0) _liftVeto(_vetoes[0].verifier);
         _revocations.push(Revocation(uint40(number), uint64(block.number), uint64(block.timestamp)));
         // Validators sign one slot ahead.
         (_queuedAtRevocation, _skipsFreeBefore) = (_depositCount, _currentSlot() + 2);
@@ -184,23 +213,12 @@ contract ProofModule is Module, Challenges {
         _tips = _backTo(number);
     }
 
-    /// Announces the end of the chain, by anyone, when no proof has come for long, or a veto has stood for as long. If
-    /// the vetoed proof can be revoked, that gets as long again. Whatever begins that delay anew cancels the end.
-    function announceClose() external onlyThroughRollup {
-        // A second announcement would put the end off.
-        if (_isCloseAnnounced()) revert AlreadyAnnounced(_closeAnnouncedAt);
-        (_closeAnnouncedAt, _closeAnnouncedIn) = (uint128(block.timestamp), uint128(block.number));
-        (uint256 time, uint256 l1Block) = _noticeEnd();
-        emit CloseAnnounced(time, l1Block);
-    }
-
-    /// Ends the chain for ever, by anyone, after the announcement's notice. The delay before it may have passed while
-    /// L1 stood still, and nobody could prove. The last state is that of the last proof below every veto, and users get
-    /// their money from the portal.
+    /// Ends the chain for ever, by anyone, when no proof has come for long, or one has been held for as long. If that
+    /// can be revoked, it gets as long again. The last state is that of the last proof that no veto holds, and users
+    /// get their money from the portal.
     function close() external onlyThroughRollup {
-        if (!_isCloseAnnounced()) revert NotAnnounced();
-        (uint256 time, uint256 l1Block) = _noticeEnd();
-        if (block.timestamp < time || block.number < l1Block) revert NoticeRunning(time, l1Block);
+        _checkOpen();
+        _checkOver(_isRevocable() ? 2 * _closeDelay : _closeDelay);
         uint256 tips_ = _tips;
         uint256 proven = (tips_ >> 120) & FIELD_MASK;
         if (tips_ & FIELD_MASK != proven) emit ChainPruned(proven, tips_ & FIELD_MASK);
@@ -273,7 +291,7 @@ contract ProofModule is Module, Challenges {
     }
 
     /// The hash kept for a checkpoint that is proven; zero for others, and for those whose place in the ring may have
-    /// been used again since. The last one below every veto is always kept, and an ended chain has none above it.
+    /// been used again since. The last one that no veto holds is always kept, and an ended chain has none above it.
     function provenHash(uint256 number) external view returns (bytes32) {
         (uint256 last, bytes32 hash) = _lastPaying();
         if (number == last) return hash;
@@ -294,27 +312,24 @@ contract ProofModule is Module, Challenges {
     /// The proof that covers a checkpoint.
     /// @return from Number of its first checkpoint.
     /// @return proof The proof, with the end of its challenge period.
-    /// @return isVetoed Whether a veto stands against it or an earlier one.
+    /// @return isVetoed Whether a veto holds it.
     function proofOf(uint256 number) external view returns (uint256 from, ShownProof memory proof, bool isVetoed) {
         uint256 index = _proofOf(number);
-        (uint256 count, ) = _unvetoed();
         Proof storage known = _proofs[index];
-        proof = ShownProof(known.to, _payableAt(index), known.checkpoint, known.statement);
-        (from, isVetoed) = (_firstOf(index), index >= count);
+        proof = ShownProof(known.to, uint64(_payableAt(index)), known.checkpoint, known.statement);
+        (from, isVetoed) = (_firstOf(index), index >= _unvetoed());
     }
 
     /// What the payouts under a checkpoint wait for. For the number zero: whether any veto or pause stands.
     function payoutOf(uint256 number) external view returns (Payout memory payout) {
-        payout = Payout(0, _pausedUntil, _exitsResumedAt, _terms[Term.ChallengePeriod], _vetoes.length != 0, 0);
+        uint256 releasedAt = Math.max(_exitsResumedAt, _releasedAt);
+        payout = Payout(0, _pausedUntil, releasedAt, _terms[Term.ChallengePeriod], _isVetoed());
         if (number == 0) return payout;
         uint256 index = _proofOf(number);
-        (uint256 count, ) = _unvetoed();
-        payout.challengedUntil = _payableAt(index);
-        payout.isVetoed = index >= count;
-        payout.longChallengeUntil = _proofs[index].longChallengeUntil;
+        (payout.challengedUntil, payout.isVetoed) = (_payableAt(index), index >= _unvetoed());
     }
 
-    /// The vetoes that stand: who cast each, the first checkpoint that it stops, and when it was cast.
+    /// The vetoes that are not lifted: who cast each, the first checkpoint of its proof, and when it was cast.
     function vetoes()
         external
         view
@@ -379,7 +394,7 @@ contract ProofModule is Module, Challenges {
         return _formerRingSize == 0 ? _ringSize : _formerRingSize;
     }
 
-    /// Seconds without a proof after which anyone may announce the end of the chain.
+    /// Seconds without a proof after which anyone may end the chain.
     function closeDelay() external view returns (uint256) {
         return _closeDelay;
     }
@@ -405,15 +420,14 @@ contract ProofModule is Module, Challenges {
         Proof storage known = _proofs.push();
         known.to = uint40(to);
         known.depositCount = uint40(consumed);
-        uint256 period = _terms[isUnanimous ? Term.ShortChallengePeriod : Term.ChallengePeriod];
-        known.payableAt = uint64(block.timestamp + period);
-        known.longChallengeUntil = uint64(block.timestamp + _terms[Term.ChallengePeriod]);
+        known.firstSlot = uint64(_tips >> 160);
+        (known.payableAt, known.payableIn) = _challengeEnd(isUnanimous);
         known.checkpoint = _ring[to & (_ringSize - 1)];
         known.statement = isUnanimous ? bytes32(0) : statement;
     }
 
     function _setProven(Checkpoint calldata last) private {
-        _proven = uint256(last.slot) | (uint256(last.depositCount) << 40) | (block.timestamp << 80);
+        _proven = last.slot | (uint256(last.depositCount) << 40) | (block.timestamp << 80) | (block.number << 120);
     }
 
     /// Lets verifier and standby change places, if the standby is due and has made the proof.
@@ -425,35 +439,43 @@ contract ProofModule is Module, Challenges {
         emit VerifierChanged(address(_verifier));
     }
 
-    /// Refuses a chain that has ended, or whose end is not due. An announcement from before it was due is void.
-    function _isCloseAnnounced() private view returns (bool) {
-        _checkOpen();
-        return _closeAnnouncedAt >= _checkOver(_isRevocable() ? 2 * _closeDelay : _closeDelay);
-    }
+    /// A delay counts from when the first held proof would have paid, or else from the newest proof or revocation.
+    function _checkOver(uint256 delay) private view {
+        uint256 since = Math.max((_proven >> 80) & FIELD_MASK, _genesisTime);
+        uint256 l1Block = Math.max(_proven >> 120, _createdIn);
+        // Provers may have stopped under a veto, so they get time for a proof when it ends.
+        uint256 earliest = _exitsResumedAt + Math.max(_terms[Term.ChallengePeriod], _provingTime);
+        if (_isVetoed()) {
+            Proof storage held = _proofs[_unvetoed()];
+            (since, l1Block, earliest) = (held.payableAt, held.payableIn, 0);
+        }
 
-    /// The nodes get the time of a proof to come back, and as long for the proof. L1 must make blocks for half of it.
-    function _noticeEnd() private view returns (uint256 time, uint256 l1Block) {
-        return (_closeAnnouncedAt + 2 * _provingTime, _closeAnnouncedIn + _provingTime / L1_BLOCK_TIME);
-    }
-
-    /// A delay counts from the veto of the lowest proof, or else from the newest proof or revocation.
-    /// @return closable When it was over, in seconds since 1970.
-    function _checkOver(uint256 delay) private view returns (uint256 closable) {
-        (, uint256 since) = _unvetoed();
-        // Provers may have stopped under a veto, so they get time for a proof when the last one is lifted.
-        uint256 grace = Math.max(_terms[Term.ChallengePeriod], _provingTime);
-        uint256 earliest = since == 0 ? _exitsResumedAt + grace : _reopenedUntil;
-        if (since == 0) since = _provenAt();
-        closable = Math.max(since + delay, earliest);
+        uint256 closable = Math.max(_endOf(since + delay, l1Block + _blocksIn(delay)), earliest);
         if (block.timestamp < closable) revert ChainAlive(since, closable);
+    }
+
+    /// The time and the L1 block that a challenge period needs if it begins now. Provers of one implementation share
+    /// its bugs, so all of them together earn no short period.
+    function _challengeEnd(bool isUnanimous) private view returns (uint64 time, uint40 l1Block) {
+        bool isShort = isUnanimous && _hasSecondProvers();
+        uint256 period = _terms[isShort ? Term.ShortChallengePeriod : Term.ChallengePeriod];
+        return (uint64(block.timestamp + period), uint40(block.number + _blocksIn(period)));
+    }
+
+    function _hasSecondProvers() private view returns (bool) {
+        try IProvers(address(_verifier)).secondCount() returns (uint256 count) {
+            return count != 0;
+        } catch {
+            return false;
+        }
     }
 
     /// The chain goes back to a proof only once, and puts a message off only once. False proofs could otherwise keep
     /// the users in for ever.
     function _isRevocable() private view returns (bool) {
-        if (_vetoes.length == 0) return false;
+        if (!_isVetoed()) return false;
         if (_revocations.length == 0) return true;
-        (uint256 count, ) = _unvetoed();
+        uint256 count = _unvetoed();
         if (count == 0) return false;
         Proof storage good = _proofs[count - 1];
         return good.to > _revocations[_revocations.length - 1].kept && good.depositCount >= _queuedAtRevocation;
@@ -469,9 +491,9 @@ contract ProofModule is Module, Challenges {
         return index == 0 ? 1 : uint256(_proofs[index - 1].to) + 1;
     }
 
-    /// The newest proven checkpoint below every veto, and the hash that is kept for it.
+    /// The newest proven checkpoint that no veto holds, and the hash that is kept for it.
     function _lastPaying() private view returns (uint256 number, bytes32 hash) {
-        (uint256 count, ) = _unvetoed();
+        uint256 count = _unvetoed();
         return count == 0 ? (0, _hash(0, 0, 0, 0)) : (_proofs[count - 1].to, _proofs[count - 1].checkpoint);
     }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
-import {Checkpoint} from "./Checkpoint.sol";
 import {CheckpointChain} from "./CheckpointChain.sol";
 import {Links} from "./Links.sol";
 import {Modules} from "./Modules.sol";
@@ -16,7 +15,6 @@ import {Signatures} from "./Signatures.sol";
 contract Rollup is CheckpointChain, Router {
     error NoBlobs();
     error MalformedBatch();
-    error NotBetter(uint256 number);
     error BlobsNotPosted(bytes32 blobsHash);
     error TooManyBlobs(uint256 limit);
     error NoSuchCheckpoint(uint256 number);
@@ -37,7 +35,7 @@ contract Rollup is CheckpointChain, Router {
     event CheckpointMended(uint256 indexed number, bytes own, bytes ahead);
 
     /// Changes with the calldata, the events, the blob format or the way that a rollup is deployed.
-    uint256 public constant VERSION = 4;
+    uint256 public constant VERSION = 5;
 
     bytes32 private constant PUBLICATION_TYPE =
         keccak256("CheckpointPublication(uint64 slot,bytes32 payloadHash,bytes32 blobsHash)");
@@ -104,7 +102,6 @@ contract Rollup is CheckpointChain, Router {
             _checkLock(h, blobsHash, tail, lock);
             address publisher = _publisher(h, blobsHash, r, vs);
             if (publisher == address(0)) revert Signatures.BadSignature();
-            if (lock.records.length != 0) _replace(h, blobsHash, lock);
             _noteAge(h.slot);
             _latePublishers[_hash(h.hash, blobsHash, h.slot, _word(tail, 0) >> 192)] = publisher;
         }
@@ -246,26 +243,8 @@ contract Rollup is CheckpointChain, Router {
         _called = 0;
     }
 
-    /// Takes a pending tip that came without a lock away for a locked checkpoint on the same parent, of its slot or a
-    /// later one. A proposer alone chooses which certified prefix it publishes, and which data its blobs have.
-    function _replace(Header memory h, bytes32 blobsHash, Lock calldata lock) private {
-        uint256 tips_ = _tips;
-        uint256 number = tips_ & FIELD_MASK;
-        _checkPending(number, tips_);
-        Checkpoint calldata tip = lock.records[0];
-        _checkCheckpoint(number, tip);
-        _checkCheckpoint(number - 1, lock.records[1]);
-        if (
-            h.slot < tip.slot ||
-            (h.hash == tip.payloadHash && blobsHash == tip.blobsHash) ||
-            _latePublishers[_ring[number & (_ringSize - 1)]] != address(0)
-        ) revert NotBetter(number);
-        _removeFrom(number, tips_, lock.records[1]);
-        emit CheckpointInvalidated(number, tip.payloadHash, Fault.Replaced, address(0));
-    }
-
-    /// Refuses a checkpoint of a batch that cannot follow the one before it. It may skip no slot: evidence about a
-    /// skipped slot needs the checkpoints on both sides in the ring.
+    /// Refuses a checkpoint of a batch that cannot follow the one before it. It may skip no slot, so that the slots
+    /// inside it follow from its last one.
     function _checkFollows(uint256 tips_, uint256 slot, uint256 deposits, bytes32 inHash) private view {
         uint256 tipSlot = (tips_ >> 40) & FIELD_MASK;
         if (slot != (tips_ & FIELD_MASK == 0 ? 0 : tipSlot + 1)) revert MalformedBatch();

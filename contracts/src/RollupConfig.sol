@@ -35,6 +35,7 @@ abstract contract RollupConfig {
     uint256 internal immutable _withdrawalDelay;
     uint256 internal immutable _governanceDelay;
     uint256 internal immutable _maxPause;
+    uint256 internal immutable _l1BlockTime;
     /// Seconds from a message on L1 to the proof that covers it, while all goes well.
     uint256 internal immutable _provingTime;
     address internal immutable _rollup;
@@ -64,6 +65,7 @@ abstract contract RollupConfig {
         _withdrawalDelay = p.withdrawalDelay;
         _governanceDelay = p.governanceDelay;
         _maxPause = p.maxPause;
+        _l1BlockTime = p.l1BlockTime;
         _provingTime = _provingTimeOf(p);
         _rollup = links.rollup;
         _portal = Portal(payable(links.portal));

@@ -7,7 +7,8 @@ import {Term} from "./Term.sol";
 
 /// All storage of a rollup. The core and its modules run on the proxy's storage, so no other contract among them may
 /// declare a state variable. build.mjs refuses a layout that differs from the core's. New code for a deployed rollup
-/// may only append variables, which build.mjs checks against the released layouts.
+/// may only append variables, which build.mjs checks against the released layouts. A variable that is named as
+/// retired holds what older code has left there.
 // solhint-disable-next-line max-states-count
 abstract contract RollupStorage {
     enum Status {
@@ -32,6 +33,8 @@ abstract contract RollupStorage {
         uint40 rollCallAt;
         /// Whether it has yet to answer that report.
         bool isMissing;
+        /// From when it may exit although the set is at its floor, in seconds since 1970; zero before any notice.
+        uint40 noticeEnd;
     }
 
     /// The reports of one absence window against a validator.
@@ -69,10 +72,12 @@ abstract contract RollupStorage {
         uint40 to;
         /// The end of its challenge period, in seconds since 1970.
         uint64 payableAt;
-        /// The end of the long period, also where all verifiers have shortened it; zero for a proof of version 3.
-        uint64 longChallengeUntil;
+        /// Slot of its first checkpoint. A proof of an older version has none that a chain reaches.
+        uint64 firstSlot;
         /// Messages that the chain has consumed up to its last checkpoint; zero for a proof of version 3.
         uint40 depositCount;
+        /// The L1 block that its challenge period needs as well; zero for a proof of an older version.
+        uint40 payableIn;
         /// The ring's hash of its last checkpoint. A chain can end there long after the ring has forgotten it.
         bytes32 checkpoint;
         /// What the provers signed; zero once all of them have.
@@ -133,8 +138,8 @@ abstract contract RollupStorage {
     /// oldest unproven checkpoint.
     /// Above them one bit that says that the chain has ended.
     uint256 internal _tips;
-    /// 40 bits each: slot and deposit count of the proven checkpoint; above them when it was proven, in seconds since
-    /// 1970.
+    /// 40 bits each: slot and deposit count of the proven checkpoint, when it was proven in seconds since 1970, and in
+    /// which L1 block.
     uint256 internal _proven;
     mapping(uint256 => bytes32) internal _ring;
     /// Blobs that were posted for a checkpoint to come: one more than the slot, by the hash of their versioned hashes.
@@ -146,13 +151,10 @@ abstract contract RollupStorage {
     Proof[] internal _proofs;
     /// The number of proofs up to the newest one that has paid. None of them can be vetoed.
     uint256 internal _proofsPaid;
-    /// The vetoes that stand, at most one for each verifier.
+    /// At most one for each prover. A lone one stays here although the standby has upheld its proof.
     Veto[] internal _vetoes;
-    /// The one prover of this verifier that governance has overruled; zero for none. It cannot veto again.
-    address internal _overruled;
-    /// After an overruled veto, the proofs from this index on can be challenged again until this time.
-    uint40 internal _reopenedFrom;
-    uint64 internal _reopenedUntil;
+    uint256 private _retiredWord;
+    uint64 private _retiredTime;
     /// When a veto or a stall last ended that kept users from leaving, in seconds since 1970.
     uint64 internal _exitsResumedAt;
 
@@ -192,9 +194,9 @@ abstract contract RollupStorage {
     uint64 internal _createdIn;
     /// The members who have voted to roll a checkpoint back, by their places in its committee, for its dropStatement.
     mapping(bytes32 => uint256) internal _rollBackVotes;
-    /// The slots at which a roll-back began. Their locks are void, and so no descendant finds its parent.
+    /// The slots at which a roll-back or a revocation began. Their locks are void, so no descendant finds its parent.
     mapping(uint256 => bool) internal _rolledBack;
-    /// A skip or an entry below this slot costs no stake. A roll-back or a revocation has removed the locks above which
+    /// A skip below this slot costs no stake. A roll-back or a revocation has removed the locks above which
     /// honest skips begin, so a key from an old copy of a disk could not avoid such a skip.
     uint256 internal _skipsFreeBefore;
     /// Oldest first. Each has kept more checkpoints than the one before.
@@ -204,9 +206,13 @@ abstract contract RollupStorage {
     /// When the council last replaced code or provers, in seconds since 1970; zero for never.
     uint256 internal _mendedAt;
     mapping(address => Reports) internal _reports;
-    /// When the end of the chain was last announced, in seconds since 1970, and in which L1 block; zeros for never.
-    uint128 internal _closeAnnouncedAt;
-    uint128 internal _closeAnnouncedIn;
+    uint256 private _retiredAnnouncement;
+    /// The number of proofs up to the newest one that the standby has found true.
+    uint40 internal _upheld;
+    /// The number of proofs up to the one that it has found false; zero for none.
+    uint40 internal _refuted;
+    /// When a veto last ceased to hold payouts that were due, in seconds since 1970.
+    uint64 internal _releasedAt;
     /// Whether this transaction has mended a checkpoint.
     bool internal transient _hasMended;
     /// The size that the ring had before this transaction has moved it; zero in all others.

@@ -33,7 +33,7 @@ abstract contract Router is IRouter, RollupConfig {
         if (_ask(links.governor, abi.encodeWithSignature("getMinDelay()")) != bytes32(uint256(p.governanceDelay)))
             revert WrongPart("Governor");
         _checkPart(links.attestationJudge, "AttestationJudge", abi.encode("AttestationJudge", p.chainId, links.rollup));
-        _checkPart(links.faultJudge, "FaultJudge", abi.encode("FaultJudge 4", p.chainId));
+        _checkPart(links.faultJudge, "FaultJudge", abi.encode("FaultJudge 5", p.chainId));
         _checkPart(modules.validatorModule, "ValidatorModule", abi.encode("ValidatorModule", p, links));
         _checkPart(modules.inboxModule, "InboxModule", abi.encode("InboxModule", p, links));
         _checkPart(modules.proofModule, "ProofModule", abi.encode("ProofModule", p, links));
@@ -103,7 +103,7 @@ abstract contract Router is IRouter, RollupConfig {
             selector == ProofModule.vetoes.selector ||
             selector == ProofModule.revokeProofs.selector ||
             selector == ProofModule.revocations.selector ||
-            selector == ProofModule.announceClose.selector ||
+            selector == ProofModule.judgeProof.selector ||
             selector == ProofModule.close.selector ||
             selector == ProofModule.prune.selector ||
             selector == ProofModule.warmRing.selector ||
@@ -133,6 +133,7 @@ abstract contract Router is IRouter, RollupConfig {
             selector == ValidatorModule.rollCall.selector ||
             selector == ValidatorModule.removeAbsent.selector ||
             selector == ValidatorModule.absence.selector ||
+            selector == ValidatorModule.noticeOf.selector ||
             selector == ValidatorModule.mayRegister.selector ||
             selector == ValidatorModule.seatsOf.selector ||
             selector == ValidatorModule.setSeats.selector ||
@@ -187,14 +188,12 @@ abstract contract Router is IRouter, RollupConfig {
             selector == GovernanceModule.setFork.selector ||
             selector == GovernanceModule.upgradeCore.selector ||
             selector == GovernanceModule.upgradePortal.selector ||
-            selector == GovernanceModule.overrule.selector ||
             selector == GovernanceModule.pause.selector ||
             selector == GovernanceModule.unpause.selector ||
             selector == GovernanceModule.term.selector ||
             selector == GovernanceModule.governance.selector ||
             selector == GovernanceModule.forks.selector ||
             selector == GovernanceModule.usersCanLeave.selector ||
-            selector == GovernanceModule.overruled.selector ||
             selector == GovernanceModule.unbackedEther.selector ||
             selector == GovernanceModule.exitTime.selector
         ) return _governanceModule;

@@ -33,7 +33,7 @@ abstract contract Stakes is RollupStorage, Clock {
 
     /// Takes basis points of the validator's deposit, or what is left. Part of it goes to the caller, the rest stays
     /// locked here.
-    /// @param ejects Whether the validator's exit begins too.
+    /// @param ejects Whether the validator's exit begins too. At the floor it keeps its seat all the same.
     function _slash(address validator, uint256 penalty, bool ejects) internal {
         Validator storage v = _validators[validator];
         uint256 amount = (v.deposit * penalty) / BASIS_POINTS;
@@ -41,8 +41,13 @@ abstract contract Stakes is RollupStorage, Clock {
         uint256 reward = (amount * _terms[Term.ReporterReward]) / BASIS_POINTS;
         v.stake -= uint96(amount);
         emit ValidatorSlashed(validator, msg.sender, amount, reward);
-        if (ejects && v.status != Status.Exiting) _beginExit(validator, v);
+        if (ejects && (v.status == Status.Active ? !_isAtFloor() : v.status == Status.Queued)) _beginExit(validator, v);
         if (reward != 0) _send(msg.sender, reward);
+    }
+
+    /// Whether the loss of one more validator would let too few stop the chain, or be its quorum.
+    function _isAtFloor() internal view returns (bool) {
+        return _activeCount <= _terms[Term.MinCommittee];
     }
 
     function _isRegistered(address validator) internal view returns (bool) {

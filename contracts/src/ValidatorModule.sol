@@ -26,10 +26,12 @@ contract ValidatorModule is Module, Stakes, Authority {
     error NotReported(address validator);
     error MayStillAnswer(address validator, uint256 removableAt);
     error AtTheFloor(uint256 minCommittee);
+    error ExitNotDue(address validator, uint256 until);
     error RegistrationReplayed(address validator);
     error TooManySeats(uint256 seats, uint256 left);
 
     event ValidatorRegistered(address indexed validator, address indexed withdrawer, uint256 stake);
+    event ExitAnnounced(address indexed validator, uint256 noticeEnd);
     event StakeWithdrawn(address indexed validator, address indexed withdrawer, uint256 amount);
     event CommitteeDrawn(uint256 indexed epoch, bytes32 seed, bytes32 commitment, address[] members);
     event ReportCounted(address indexed validator, address indexed witness, uint256 count);
@@ -73,11 +75,21 @@ contract ValidatorModule is Module, Stakes, Authority {
         _change(validator, true);
     }
 
-    /// Begins the exit of an active validator.
+    /// Begins the exit of an active validator. At the floor of a running chain it only gives notice, and a second call
+    /// begins the exit after the governance delay. A notice lapses after as long again, so none is kept in reserve.
     function requestExit(address validator) external onlyThroughRollup {
         Validator storage v = _validators[validator];
         if (msg.sender != v.withdrawer) revert NotWithdrawer(msg.sender, v.withdrawer);
         if (v.status != Status.Active) revert NotActive(validator);
+        if (_isAtFloor() && _tips != NOT_STARTED && _tips < CLOSED) {
+            if (block.timestamp < v.noticeEnd) revert ExitNotDue(validator, v.noticeEnd);
+            if (v.noticeEnd == 0 || block.timestamp > v.noticeEnd + _governanceDelay) {
+                v.noticeEnd = uint40(block.timestamp + _governanceDelay);
+                emit ExitAnnounced(validator, v.noticeEnd);
+                return;
+            }
+        }
+
         _beginExit(validator, v);
     }
 
@@ -160,7 +172,7 @@ contract ValidatorModule is Module, Stakes, Authority {
         if (_epochsSetUp > epoch) revert EpochAlreadySetUp(epoch);
         _epochsSetUp = epoch + 1;
         _applyChanges(epoch);
-        // The floor only holds the start back. Later one member's exit or slashing would stop the chain.
+        // The floor only holds the start back. Later the exit of one member would stop the chain.
         if (_set.length < (_tips == NOT_STARTED ? _terms[Term.MinCommittee] : 1)) return;
         for (uint256 drawn = epoch; drawn <= epoch + _committeeLag; ++drawn) {
             if (_committees[drawn] != 0) continue;
@@ -190,6 +202,12 @@ contract ValidatorModule is Module, Stakes, Authority {
     function absence(address validator) external view returns (bool isMissing, uint256 rollCallAt) {
         Validator storage v = _validators[validator];
         return (v.isMissing && v.status == Status.Active, v.rollCallAt);
+    }
+
+    /// From when a validator may exit at the floor, in seconds since 1970; zero without a notice that still counts.
+    function noticeOf(address validator) external view returns (uint256) {
+        Validator storage v = _validators[validator];
+        return v.status == Status.Active && block.timestamp <= v.noticeEnd + _governanceDelay ? v.noticeEnd : 0;
     }
 
     function mayRegister(address payer, address validator) public view returns (bool) {
@@ -264,7 +282,7 @@ contract ValidatorModule is Module, Stakes, Authority {
 
     /// Refuses to remove a validator against its will at the floor, so that a few cannot become the quorum.
     function _checkAboveFloor() private view {
-        if (_activeCount <= _terms[Term.MinCommittee]) revert AtTheFloor(_terms[Term.MinCommittee]);
+        if (_isAtFloor()) revert AtTheFloor(_terms[Term.MinCommittee]);
     }
 
     function _setSeats(address payer, uint256 seats) private {

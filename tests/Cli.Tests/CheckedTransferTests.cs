@@ -88,7 +88,9 @@ public sealed class CheckedTransferTests(BridgeFixture bridge) : IClassFixture<B
         User user = await bridge.NewUserAsync();
         Address token = await user.DeployAsync(bridge.L1, "Nameless");
         Address collection = await user.DeployAsync(bridge.L1, "Collection");
+        Address shares = await user.DeployAsync(bridge.L1, "Shares");
 
+        await user.RefusedAsync($"deposit 1 --token {shares}", "the token on L1 rebases", "a wrapped form");
         await user.RefusedAsync($"deposit 1 --token {collection}", "is no ERC-20 token", "--token");
         await user.RefusedAsync($"deposit 0.5 --token {token}", "0.5 is no amount of token", "at most 0 decimals");
         await user.RefusedAsync(

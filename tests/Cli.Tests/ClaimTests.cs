@@ -59,17 +59,8 @@ public sealed class ClaimTests : IDisposable
 
         await l1.AskAsync("evm_increaseTime", [600], limit.Token);
         await l1.AskAsync("evm_mine", [], limit.Token);
-        (code, _, errors) = await CloudProcess.RunAsync(user, "claim", "--data", _folder);
-        Assert.Equal(1, code);
-        Assert.Contains("its end is announced", errors, StringComparison.Ordinal);
-
-        // The notice's time is over, and the command waits for its blocks.
-        await l1.AskAsync("evm_increaseTime", [1200], limit.Token);
-        await l1.AskAsync("evm_mine", [], limit.Token);
-        (code, string said, errors) =
-            await CloudProcess.RunAsync(user, "claim", "--wait", "--to", token, "--data", _folder);
+        (code, _, errors) = await CloudProcess.RunAsync(user, "claim", "--to", token, "--data", _folder);
         Assert.Equal(2, code);
-        Assert.Matches(@"^the end of the chain is announced; waiting until .+ and L1 block \d+\s*$", said);
         Assert.Matches($@"^error: .*L1 rejects the claim: {token} rejects the call.*\n.*--to.*\n$", errors);
 
         // This claim has only L1 and an archive of blobs, and no file of the operator.

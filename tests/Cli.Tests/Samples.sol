@@ -52,6 +52,13 @@ contract Named is Nameless {
     }
 }
 
+/// What tells a token that rebases.
+contract Shares is Nameless {
+    function sharesOf(address holder) external view returns (uint256) {
+        return balanceOf[holder];
+    }
+}
+
 /// What an ERC-721 contract has in common with a token.
 contract Collection {
     function balanceOf(address) external pure returns (uint256) {

@@ -57,9 +57,6 @@ public sealed class VetoedClaimTests : IDisposable
         Assert.True(vetoed.TryGet(out _, out Refusal? refusal), refusal?.Cause);
         await SkipAsync();
         await RunAsync($"snapshot create {Store}");
-        Assert.Equal(1, (await CloudProcess.RunAsync(_user, "claim", "--data", _folder)).Code);
-        await l1.AskAsync("anvil_mine", [40], limit.Token);
-        await SkipAsync();
 
         (int code, string output, string errors) = await CloudProcess.RunAsync(
             _user, "claim", "--snapshot", Store, "--json", "--data", _folder);

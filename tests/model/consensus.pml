@@ -357,7 +357,8 @@ inline post(x) {
     fi
 }
 
-/* Rule 11. found: x takes the place of a checkpoint that was given up, and that L1 has not ruled out. */
+/* Rule 11. found: x takes the place of a checkpoint that was given up, and that L1 has not ruled out. A node shows no
+ * lock of it. It tells by the gap of 50 slots, which every such checkpoint has. */
 inline hasRival(x) {
     found = 0;
 #ifndef LOCK_AFTER_RESTART

@@ -39,6 +39,14 @@ internal sealed partial class SiloAttester(
         Lifetime = TimeSpan.FromHours(1),
     };
 
+    private static readonly AlarmKind Overcharged = new(
+        "fee-target-too-high",
+        AlarmSeverity.Degraded,
+        "The chunk gets no vote here. Compare the L1 prices of this node with those of the slot's proposer.")
+    {
+        Lifetime = TimeSpan.FromHours(1),
+    };
+
     private static readonly AlarmKind OutOfOrder = new(
         "order-violated",
         AlarmSeverity.Degraded,
@@ -151,7 +159,7 @@ internal sealed partial class SiloAttester(
                 OrderVerdict order = await CheckOrder(slot, blockHash);
                 if (order is not OrderVerdict.Follows)
                 {
-                    return order is OrderVerdict.Omits;
+                    return order is not OrderVerdict.Unknown;
                 }
 
                 isInOrder = true;
@@ -203,6 +211,10 @@ internal sealed partial class SiloAttester(
                 OutOfOrder,
                 $"Chunk {omits.Chunk} of slot {slot}, or of a slot that it adopts, leaves out the ordered "
                 + $"transaction {omits.Transaction}.");
+        }
+        else if (verdict is OrderVerdict.Overcharges dear)
+        {
+            alarms.Raise(Overcharged, $"Block {dear.Block} declares a fee target that L1's prices do not explain.");
         }
 
         return verdict;

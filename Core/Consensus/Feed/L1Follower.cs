@@ -82,7 +82,8 @@ internal sealed class L1Follower(Residents residents, IL1 l1, RollupSettings rol
         ulong last = own.FirstBlock + own.Chunks - 1;
         return replica.Node.RunAhead is not null
             && (last <= view.Tips.Checkpointed.Number
-                || (last <= view.Tips.Locked.Number && now >= rollup.Timetable.Consensus.AttestationDeadline(own.Slot)))
+                || (view.Locks.Any(held => held.Checkpoint == own)
+                    && now >= rollup.Timetable.Consensus.AttestationDeadline(own.Slot)))
             && view.FindHeader(last)?.ComputeHash() == own.BlockHash;
     }
 }

@@ -6,7 +6,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Deployment.Fees;
 
-/// <summary>The <see cref="FeeTarget"/> that an honest proposer declares. Pure; nobody verifies it.</summary>
+/// <summary>The <see cref="FeeTarget"/> that an honest proposer declares. Pure.</summary>
 /// <param name="genesis">The rollup.</param>
 /// <param name="chunksPerSlot">How many chunks a full slot has, from 1.</param>
 public sealed class HonestTarget(GenesisConfig genesis, int chunksPerSlot)
@@ -61,6 +61,17 @@ public sealed class HonestTarget(GenesisConfig genesis, int chunksPerSlot)
             For(floor, baseFee, parent.Data),
             Follow(baseFee, Math.Min(parent.SlowGas, limit), limit, genesis.Fees.Elasticity));
     }
+
+    /// <summary>Whether a declared target raises the base fee beyond all that prices and use explain.</summary>
+    /// <remarks>
+    /// Proposers differ in their view of L1 and of the backlog, so the floor counts with the greatest surcharge, twice.
+    /// </remarks>
+    /// <param name="target">The declared target, in wei.</param>
+    /// <param name="floor">The floor by the highest recent prices, without a surcharge.</param>
+    /// <param name="baseFee">Base fee of the block that declares it.</param>
+    /// <param name="parent">What the block below uses.</param>
+    internal bool Overcharges(ulong target, ulong floor, in UInt256 baseFee, in ChunkLimits parent) =>
+        target > baseFee && target / (2 * MaxFloors) > floor && target > For(0, baseFee, parent);
 
     private ulong Follow(in UInt256 baseFee, ulong used, ulong limit, ulong elasticity) => (ulong)UInt256.Min(
         BaseFee.Next(UInt256.Min(baseFee, ulong.MaxValue), used, limit, elasticity, genesis.Fees.Denominator),

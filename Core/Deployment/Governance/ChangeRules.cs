@@ -25,6 +25,9 @@ public static class ChangeRules
             GovernedChange.SetVerifier { Provers.SecondCount: > 0 } when !state.Contract.HasRemedies =>
                 ($"contracts of version {state.Contract.Version} cannot roll back what second provers dispute",
                     "run cloud govern upgrade first"),
+            GovernedChange.Overrule when state.Contract.JudgesVetoes =>
+                ("nobody overrules a prover of this rollup, because its standby decides a lone veto",
+                    "run the standby's provers, and then replace that prover with cloud govern schedule provers"),
             GovernedChange.Together all => all.Changes
                 .Select(one => Check(one, state with { Contract = ContractAfter(all, state) }))
                 .FirstOrDefault(static fault => fault is not null),

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
@@ -39,7 +40,8 @@ public sealed record GovernanceCalls(Address Rollup, Address Governor)
         GovernedChange.Together c => new(Rollup, RollupAbi.Multicall(c.Changes.Select(one => Encode(one).Data))),
         GovernedChange.SetGuardian c => new(Rollup, RollupAbi.SetGuardian(c.Guardian)),
         GovernedChange.SetFork c => new(Rollup, RollupAbi.SetFork(c.Fork.Id, c.Fork.Time)),
-        GovernedChange.Overrule c => new(Rollup, RollupAbi.Overrule(c.Verifier)),
+        GovernedChange.Overrule c => new(
+            Rollup, ContractVersions.All.Select(one => one.Overrule(c.Verifier)).OfType<Bytes>().First()),
         GovernedChange.UpgradeCore c => new(Rollup, RollupAbi.UpgradeCore(c.Code, c.FirstCall)),
         GovernedChange.UpgradePortal c => new(Rollup, RollupAbi.UpgradePortal(c.Code, c.FirstCall)),
         GovernedChange.SetOwner c => new(Governor, GovernorAbi.SetOwner(c.Owner)),
@@ -105,7 +107,8 @@ public sealed record GovernanceCalls(Address Rollup, Address Governor)
         _ when RollupAbi.ReadEject(data) is { } validator => new GovernedChange.Eject(validator),
         _ when RollupAbi.ReadSetGuardian(data) is { } guardian => new GovernedChange.SetGuardian(guardian),
         _ when RollupAbi.ReadSetFork(data) is var (id, time) => new GovernedChange.SetFork(new L2Fork(id, time)),
-        _ when RollupAbi.ReadOverrule(data) is { } vetoer => new GovernedChange.Overrule(vetoer),
+        _ when ContractVersions.All.Select(one => one.ReadOverrule(data)).OfType<Address>().ToArray()
+            is [var vetoer, ..] => new GovernedChange.Overrule(vetoer),
         _ when RollupAbi.ReadUpgradeCore(data) is var (code, call) => new GovernedChange.UpgradeCore(code, call),
         _ when RollupAbi.ReadUpgradePortal(data) is var (code, call) => new GovernedChange.UpgradePortal(code, call),
         _ => null,

@@ -63,9 +63,6 @@ public sealed record ProverSet(ImmutableArray<Address> Provers, ulong Threshold)
     internal bool IsBlocking(IEnumerable<int> places) =>
         !IsEnough([.. Enumerable.Range(0, Provers.Length).Except(places)]);
 
-    /// <summary>Whether no proof can be made once one key is lost.</summary>
-    internal bool Needs(Address key) => IsBlocking(Enumerable.Range(0, Provers.Length).Where(i => Provers[i] == key));
-
     internal bool IsSecond(int place) => place >= Provers.Length - SecondCount;
 
     /// <summary>Reads a verifier's provers; null for a verifier of another kind, whatever its code answers.</summary>

@@ -43,9 +43,9 @@ internal sealed record GuardingParties(Address Owner, ProverSet? Proving, Prover
     /// <summary>One sentence for each party that would guard against itself.</summary>
     internal IEnumerable<string> Faults()
     {
-        if (!Standby.IsEmpty && Standby.All(Provers.Contains))
+        foreach (Address shared in Standby.Where(key => !key.IsZero && Provers.Contains(key)))
         {
-            yield return "The standby has no prover of its own, so it is lost together with the provers.";
+            yield return $"The standby shares the key {shared} with the provers, so it would judge its own proof.";
         }
 
         if (IsStandbyWeaker)

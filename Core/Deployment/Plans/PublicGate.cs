@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Cloud.Deployment.Governance;
+using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
@@ -68,7 +69,7 @@ internal static class PublicGate
         {
             yield return new(
                 "council",
-                "There is neither an owner nor a council to overrule a veto, so one prover can end the chain.",
+                "There is neither an owner nor a council, so nobody could replace a lost or hostile prover.",
                 "Leave out --renounce, or name a --council.");
         }
 
@@ -102,15 +103,12 @@ internal static class PublicGate
                 held.Any(provers.Provers.Contains) ? ScheduleProvers : ScheduleStandby);
         }
 
-        Address[] needed = [.. provers.Provers.Where(key => sets.All(set => set.Needs(key)))];
-        if (needed.Length > 0)
+        if (sets.Length == 1)
         {
-            string names = string.Join(", ", needed.Select(key => key == own.Prover ? "the node's own" : $"{key}"));
             yield return new(
-                "spare-provers",
-                $"No proof can do without one prover key ({names}), so its loss ends the chain.",
-                "Give --prover and --second-prover more often than --threshold and --second-threshold need, or name "
-                    + "a standby with --standby-provers and --standby-second-prover.",
+                "standby",
+                "There is no standby to decide a veto or to take over, so one prover's key can end the chain.",
+                "Name a standby with --standby-provers and --standby-second-prover.",
                 ScheduleStandby);
         }
 
@@ -170,15 +168,23 @@ internal static class PublicGate
         }
 
         // A plan that is not sound has its own refusal, and no parameters.
-        if (plan.Safeguards.Council.GetValueOrDefault().IsZero && plan.Check().IsEmpty
-            && plan.ParametersFrom(DateTimeOffset.UnixEpoch.AddDays(365), default) is var terms
-            && terms.CloseDelay <= terms.GovernanceDelay)
+        RollupParameters? terms =
+            plan.Check().IsEmpty ? plan.ParametersFrom(DateTimeOffset.UnixEpoch.AddDays(365), default) : null;
+        if (plan.Safeguards.Council.GetValueOrDefault().IsZero && terms?.CloseDelay < terms?.SafeCloseDelay)
         {
             yield return new(
                 "close-delay",
-                "The close delay is no longer than the governance delay, so one prover's vetoes can end the chain "
-                    + "before the owner can overrule them.",
-                "Give a longer --close-delay, or name a --council.");
+                "The close delay is shorter than the governance delay and the proof window together, so a stranger "
+                    + "can close the chain before the owner has replaced lost keys.",
+                Invariant($"Give a --close-delay of at least {terms.SafeCloseDelay}s, or name a --council."));
+        }
+
+        if (terms?.MinCommittee * 2 < terms?.CommitteeSize)
+        {
+            yield return new(
+                "min-committee",
+                "The smallest committee is less than half of a full one, so exits could make a few keys the quorum.",
+                "Leave out --min-committee, or give at least half of the committee's size.");
         }
 
         if (!deployer.HasPassword)
@@ -201,7 +207,7 @@ internal static class PublicGate
         {
             yield return new(
                 "owner",
-                "No owner is named, so the payer's key could change every rule, and exit all validators.",
+                "No owner is named, so the payer's key could change every rule, and exit validators.",
                 "Give --owner an account that is kept elsewhere, such as a multisig.");
         }
 

@@ -23,7 +23,7 @@ public sealed record RollupSafeguards
     /// <summary>How many of them a proof needs; null for more than half.</summary>
     public int? SecondThreshold { get; init; }
 
-    /// <summary>Time in which a proof that not all provers have signed can be vetoed.</summary>
+    /// <summary>Time in which a proof can be vetoed, unless all provers of both groups have signed it.</summary>
     public TimeSpan? ChallengePeriod { get; init; }
 
     /// <summary>Whether nobody can ever change the rollup.</summary>
@@ -50,7 +50,7 @@ public sealed record RollupSafeguards
     /// <summary>Wei that a validator deposits; null for 1 ETH.</summary>
     public UInt256? Stake { get; init; }
 
-    /// <summary>The provers that take over when proofs have stopped; none for no standby.</summary>
+    /// <summary>The provers that decide a lone veto, and take over when proofs stop; none for no standby.</summary>
     public ImmutableArray<Address> StandbyProvers { get; init; } = [];
 
     /// <summary>How many of them a proof needs; null for more than half.</summary>
@@ -92,7 +92,10 @@ public sealed record RollupSafeguards
     internal RollupParameters ApplyTo(RollupParameters parameters, bool isPublic, IRollupContract contract)
     {
         TimeSpan epoch = TimeSpan.FromSeconds((long)parameters.SlotDuration * parameters.EpochSlots);
-        ulong challenge = Math.Max(Seconds(Default(days: 3)), parameters.WithdrawalDelay);
+
+        // The sole prover of a development chain has nobody to wait for, and gets no short period.
+        bool isAlone = !isPublic && contract.JudgesVetoes && ProverCount + SecondProvers.Length == 1;
+        ulong challenge = Math.Max(isAlone ? 0 : Seconds(Default(days: 3)), parameters.WithdrawalDelay);
         RollupParameters guarded = parameters with
         {
             Stake = Stake ?? parameters.Stake,
@@ -104,6 +107,7 @@ public sealed record RollupSafeguards
             Guardian = Guardian ?? default,
             MaxPause = Seconds(MaxPause ?? Default(days: 3)),
             Council = Council ?? default,
+            L1BlockTime = isPublic ? PublicPeriods.L1BlockTime : 0,
             StandbyDelay = StandbyDelay is { } wait
                 ? Seconds(wait)
                 : PublicPeriods.StandbyDelayOf(parameters, isPublic),

@@ -14,15 +14,15 @@ namespace Cloud.Deployment.Upgrades;
 /// <remarks>The same rollup and wishes give the same addresses, so a run can be repeated, also by a user.</remarks>
 /// <param name="running">The rollup's code.</param>
 /// <param name="state">Its governance.</param>
-/// <param name="provers">Its provers; null for a verifier of another kind.</param>
+/// <param name="details">Its provers and vetoes.</param>
 /// <param name="wishes">What else changes.</param>
-internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, ProverSet? provers, UpgradeWishes wishes)
+internal sealed class CodeUpgrade(
+    RunningCode running, GovernanceState state, GovernanceDetails details, UpgradeWishes wishes)
 {
     private const ulong LargestRing = 1UL << 31;
 
     /// <summary>All checkpoints move to a larger ring in one transaction, for 25,000 gas or more each.</summary>
     private const ulong MostMoved = 500;
-    private const ulong Day = 86_400;
 
     private RollupParameters Former => running.Parameters;
 
@@ -36,9 +36,13 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
 
     private bool GrowsRing => Parameters.RingSize != Former.RingSize;
 
-    /// <summary>With less, one veto could close the chain before the owner's overrule is ready.</summary>
-    private ulong LeastCloseDelay =>
-        IsPublic ? Math.Min(state.Delay + Day, (ulong)PublicPeriods.BlobRetention.TotalSeconds) : 0;
+    /// <summary>The provers; null for a verifier of another kind.</summary>
+    private ProverSet? Provers => details.Provers;
+
+    /// <summary>Whether the owner gives up the overruling of vetoes, which the standby then has to decide.</summary>
+    private bool EndsOverruling => !state.Contract.JudgesVetoes;
+
+    private ProverSet? Standby => wishes.Standby ?? details.StandbyProvers;
 
     /// <summary>What the new code holds.</summary>
     internal RollupParameters Parameters
@@ -53,7 +57,13 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
                 ExitDelay = Math.Max(
                     Former.ExitDelay,
                     RollupParameters.MinExitDelay(Former.SlotDuration, Former.EpochSlots, Former.CommitteeLag, Window)),
-                CloseDelay = Math.Max(Math.Max(Former.CloseDelay, LeastCloseDelay), (Window + 1UL) * Epoch),
+                CloseDelay = Math.Max(Former.CloseDelay, (Window + 1UL) * Epoch),
+            };
+            next = !IsPublic ? next : next with
+            {
+                CloseDelay = Math.Max(next.SafeCloseDelay, AtLeast(next.CloseDelay, PublicPeriods.Present.CloseDelay)),
+                AbsenceWindow = AtLeast(next.AbsenceWindow, PublicPeriods.Present.AbsenceWindow),
+                L1BlockTime = PublicPeriods.L1BlockTime,
             };
             return next with
             {
@@ -79,7 +89,16 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
                 ? ($"a proof window of {Window} epochs needs a larger ring of checkpoints", "leave that to the owner")
             : GrowsRing && running.Unproven > MostMoved
                 ? ($"{running.Unproven} unproven checkpoints are too many to move to a larger ring", "prove them first")
-            : !state.Contract.HasRemedies && provers is null
+            : EndsOverruling && !wishes.KeepsRing && details.Vetoes is [var veto, ..]
+                ? ($"the prover {veto.Verifier} has vetoed a proof, and no upgrade runs under a veto",
+                    "have the veto lifted or overruled first")
+            : EndsOverruling && IsPublic && Standby?.SecondCount is not > 0
+                ? ("the rollup has no standby of both implementations, which the new code needs to decide a veto",
+                    "the owner names one with --standby-provers and --standby-second-prover")
+            : EndsOverruling && Standby?.Provers
+                .FirstOrDefault(key => Provers?.Provers.Contains(key) == true) is { IsZero: false } shared
+                ? ($"the standby shares the key {shared} with the provers", "name another one with --standby-provers")
+            : !state.Contract.HasRemedies && Provers is null
                 ? ($"the verifier {Former.Verifier} lists no provers, and the new code needs a new verifier",
                     "schedule the provers first")
             : !state.Contract.HasRemedies && running.AwaitsValidators
@@ -100,6 +119,7 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
         [
             ("the proof window", Former.ProofWindow * Epoch, Window * Epoch),
             ("the close delay", Former.CloseDelay, Parameters.CloseDelay),
+            ("the absence window", Former.AbsenceWindow, Parameters.AbsenceWindow),
             ("the exit delay of validators", Former.ExitDelay, Parameters.ExitDelay),
         ];
         foreach ((string name, ulong from, ulong to) in periods.Where(static period => period.To != period.From))
@@ -119,9 +139,9 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
                 + "afterwards; claim those before the execution";
         }
 
-        if (IsPublic && Parameters.CloseDelay <= state.Delay)
+        if (!state.Contract.JudgesVetoes && Provers?.SecondCount is not > 0)
         {
-            yield return "the close delay is no longer than the governance delay, so one veto can end the chain";
+            yield return "without second provers, every withdrawal waits for the whole challenge period";
         }
 
         ulong toReact = ReactionTime.Of(ContractVersions.Newest, state.Delay, state.ExitTime, state.MaxPause);
@@ -154,7 +174,10 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
             new GovernedChange.UpgradePortal(contracts.Addresses[RollupPart.PortalCode], default),
 
             // An older verifier cannot say whether provers block a proof.
-            state.Contract.HasRemedies ? null : new GovernedChange.SetVerifier(provers!.Verifier, provers),
+            state.Contract.HasRemedies ? null : new GovernedChange.SetVerifier(Provers!.Verifier, Provers),
+            next.AbsenceWindow == Former.AbsenceWindow
+                ? null
+                : new GovernedChange.SetTerm(RollupTerm.AbsenceWindow, next.AbsenceWindow),
             next.StandbyDelay == Former.StandbyDelay
                 ? null
                 : new GovernedChange.SetTerm(RollupTerm.StandbyDelay, next.StandbyDelay),
@@ -163,4 +186,6 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
         ];
         return ([.. code], new GovernedChange.Together([.. changes.OfType<GovernedChange>()]));
     }
+
+    private static ulong AtLeast(ulong seconds, TimeSpan least) => Math.Max(seconds, (ulong)least.TotalSeconds);
 }

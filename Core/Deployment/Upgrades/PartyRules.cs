@@ -18,8 +18,8 @@ internal static class PartyRules
 
     /// <summary>The faults and risks that a change adds. Those that are there already must not block a mend.</summary>
     /// <remarks>
-    /// On a public L1 a change may open no point of the gate. A chain in trouble may do without spares, but keeps its
-    /// second provers, because a new key for them is always at hand.
+    /// On a public L1 a change may open no point of the gate. A chain in trouble may do without a standby, but keeps
+    /// its second provers, because a new key for them is always at hand.
     /// </remarks>
     internal static (string? Fault, string[] Risks) Check(
         GovernedChange change, GovernanceState state, GovernanceDetails details, bool isPublic)

@@ -29,6 +29,13 @@ internal static class RunningGate
         string first = state.Contract.HasRemedies ? "" : "cloud govern upgrade, and then ";
         return
         [
+            .. state.Contract.JudgesVetoes
+                ? await ReadNoticeAsync(l1, state, details, token).ConfigureAwait(false)
+                : [new(
+                    "contracts",
+                    $"The contracts have version {state.Contract.Version}, on which one key can end the chain.",
+                    "Deploy with this release.",
+                    "cloud govern upgrade")],
             .. PublicGate.CheckParties(parties, own, isRenounced: state.Owner.IsZero)
                 .Concat(PublicGate.CheckSeats(!details.Terms[RollupTerm.OpenRegistration].IsZero, canPayerStop))
                 .Select(point => point with { Command = point.Command is null ? null : first + point.Command }),
@@ -48,6 +55,31 @@ internal static class RunningGate
                 "Give --fee-recipient.",
                 "the field feeRecipient in rollup.json, and a restart")]
             : [];
+
+    /// <summary>The point of a set at its floor that a validator is about to leave.</summary>
+    private static async Task<OpenPoint[]> ReadNoticeAsync(
+        IL1Client l1, GovernanceState state, GovernanceDetails details, CancellationToken token)
+    {
+        PinnedViews views = new(l1, state.Calls.Rollup, BlockTag.Of(state.Block), token);
+        UInt256 floor = details.Terms[RollupTerm.MinCommittee];
+        bool isAtFloor = await views.ReadAsync(RollupAbi.ActiveCount).ConfigureAwait(false) <= floor;
+        ulong count = isAtFloor ? await views.ReadAsync(RollupAbi.ValidatorCount).ConfigureAwait(false) : 0;
+        for (ulong index = 0; index < count; index++)
+        {
+            Address validator = await views.ReadAsync(RollupAbi.ValidatorAt(index)).ConfigureAwait(false);
+            if (await views.ReadAsync(RollupAbi.NoticeOf(validator)).ConfigureAwait(false) is > 0 and var end)
+            {
+                return [new(
+                    "exit-notice",
+                    $"The validator {validator} may leave from {GovernanceText.Time(end)} on, although the set is at "
+                        + "its floor.",
+                    "Name more validators.",
+                    "cloud govern schedule seats ADDRESS N, and then cloud validator register")];
+            }
+        }
+
+        return [];
+    }
 
     /// <summary>The payer is zero once the code has been upgraded.</summary>
     private static async Task<(Address Payer, bool CanStop)> ReadPayerAsync(

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Provisioning;
 using Cloud.L1.Abi;
@@ -105,7 +106,7 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
     public Task<ValidatorOutcome> ExitAsync(Address validator, CancellationToken cancellationToken = default) =>
         ExitAsync(validator, needsSpare: true, cancellationToken);
 
-    /// <summary>Begins a validator's exit, also if the chain stops until another validator has joined.</summary>
+    /// <summary>The same at the floor too, where it gives notice, and a repetition after that begins the exit.</summary>
     /// <param name="validator">Its address.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>What became of it.</returns>
@@ -173,17 +174,34 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
             return new ValidatorOutcome.Unknown(exception.Failure);
         }
 
-        return refusal is { } why
-            ? new ValidatorOutcome.Refused(why, found, Payer)
-            : await ReportAsync(validator, await payer.SendAsync(request, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+        if (refusal is { } why)
+        {
+            return new ValidatorOutcome.Refused(why, found, Payer);
+        }
+
+        SenderOutcome outcome = await payer.SendAsync(request, cancellationToken).ConfigureAwait(false);
+        return outcome is SenderOutcome.NotSent { RevertData: { } revert }
+            && ContractArtifact.Rollup.Explain(revert) is { Name: "ExitNotDue", Values: [_, var end] }
+            ? new ValidatorOutcome.Refused(
+                ValidatorRefusal.CannotLeave,
+                found with { NoticeEnd = GovernanceText.Instant(ulong.Parse(end.Value, CultureInfo.InvariantCulture)) },
+                Payer)
+            : await ReportAsync(validator, outcome, cancellationToken).ConfigureAwait(false);
     }
+
+    private static DateTimeOffset? FindNoticeEnd(L1Receipt receipt) => receipt.Logs
+        .Select(static log => RollupAbi.ExitAnnouncedEvent(log.Topics, log.Data))
+        .Select(static notice => notice is var (_, end) ? GovernanceText.Instant(end) : (DateTimeOffset?)null)
+        .FirstOrDefault(static end => end is not null);
 
     private async Task<ValidatorOutcome> ReportAsync(Address validator, SenderOutcome outcome, CancellationToken token)
     {
         try
         {
-            return outcome is SenderOutcome.Mined mined
-                ? new ValidatorOutcome.Done(await FindAsync(validator, token).ConfigureAwait(false), mined.Receipt)
+            return outcome is SenderOutcome.Mined { Receipt: var receipt }
+                ? new ValidatorOutcome.Done(
+                    await FindAsync(validator, token).ConfigureAwait(false) with { NoticeEnd = FindNoticeEnd(receipt) },
+                    receipt)
                 : new ValidatorOutcome.NotDone(outcome);
         }
         catch (L1Exception exception)

@@ -8,10 +8,6 @@ namespace Cloud.L1.Bindings;
 /// <summary>The part of contracts/artifacts/FaultJudge.json that the product uses.</summary>
 public static class FaultJudgeAbi
 {
-    public static Bytes SlashFalseEntry(ulong slot, Solidity.SignedMessage vote, ulong entered, ulong unlockedFrom,
-        Hash256 r, Hash256 vs, Solidity.Gap gap) => AbiCall.Encode(0xd45e610e,
-        "uint256,(bytes32,bytes32,bytes32,bytes32),uint256,uint256,bytes32,bytes32,(uint256,(bytes32,bytes32,uint256,"
-        + "uint256),(bytes32,bytes32,uint256,uint256))", [slot, vote, entered, unlockedFrom, r, vs, gap]);
     public static Bytes SlashSkippedCommit(ulong slot, ulong index, Address producer, Solidity.SignedMessage commit,
         Solidity.SignedSkip skip) => AbiCall.Encode(0x387de270,
         "uint256,uint256,address,(bytes32,bytes32,bytes32,bytes32),(uint256,uint256,uint256,bytes32,bytes32)", [slot,

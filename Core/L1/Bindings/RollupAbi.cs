@@ -18,7 +18,6 @@ public static class RollupAbi
     public static Hash256 AbsentValidatorRemovedTopic { get; } =
         Hash256.Parse("0xa5c8c66990595b6d91c35de0fde7bb6310d973619d8f336cc2be83d40626b0cd");
     public static ContractView<ulong> ActiveCount => new(AbiCall.Selector(0x4331ed1f), static (ref r) => r.UInt64());
-    public static Bytes AnnounceClose => AbiCall.Selector(0x1e7a7c95);
     public static (Hash256 BlobsHash, Bytes VersionedHashes)? BlobsNamedEvent(ImmutableArray<Hash256> topics,
         Bytes data) => AbiReader.ReadEvent(topics, data, BlobsNamedTopic, static (ref key, ref r) => (key.Hash(),
         r.Bytes()));
@@ -113,6 +112,11 @@ public static class RollupAbi
         ref r) => (key.Address(), key.UInt64(), key.UInt64(), r.Hash(), r.Hash()));
     public static Hash256 EquivocationProvenTopic { get; } =
         Hash256.Parse("0x1da368517964562399d923e792a001882dbffcfad18224cc5c30c33cb1c8d7e6");
+    public static (Address Validator, ulong NoticeEnd)? ExitAnnouncedEvent(ImmutableArray<Hash256> topics,
+        Bytes data) => AbiReader.ReadEvent(topics, data, ExitAnnouncedTopic, static (ref key, ref r) => (key.Address(),
+        r.UInt64()));
+    public static Hash256 ExitAnnouncedTopic { get; } =
+        Hash256.Parse("0x00edd6052578626a94c9a0dfeac6c4459120d90c4187286e52f1d19eabb91ea2");
     public static ContractView<ulong> ExitDelay => new(AbiCall.Selector(0x28388630), static (ref r) => r.UInt64());
     public static ContractView<ulong> ExitTime => new(AbiCall.Selector(0x99db86d8), static (ref r) => r.UInt64());
     public static ContractView<ulong> ForcedAfter => new(AbiCall.Selector(0x5513d1bb), static (ref r) => r.UInt64());
@@ -140,6 +144,8 @@ public static class RollupAbi
         AbiCall.Encode(0xc8529381,
         "(uint256,(bytes32,bytes32,uint256,uint256),(bytes32,bytes32,uint256,uint256),bytes32[],bytes32,address[],"
         + "bytes,uint256,(bytes32,bytes)[])", [a]);
+    public static Bytes JudgeProof(UInt256 number, bool isTrue, Bytes proof) =>
+        AbiCall.Encode(0x4e615f57, "uint256,bool,bytes", [number, isTrue, proof]);
     public static ContractView<Address> LatePublishers(Hash256 hash) =>
         new(AbiCall.Encode(0x206263b5, "bytes32", [hash]), static (ref r) => r.Address());
     public static Bytes LiftVeto => AbiCall.Selector(0xa673965a);
@@ -152,7 +158,8 @@ public static class RollupAbi
     public static Bytes Mend(UInt256 number, IEnumerable<Bytes> parts) =>
         AbiCall.Encode(0x6a5fade6, "uint256,bytes[]", [number, parts]);
     public static Bytes Multicall(IEnumerable<Bytes> calls) => AbiCall.Encode(0xac9650d8, "bytes[]", [calls]);
-    public static Bytes Overrule(Address verifier) => AbiCall.Encode(0x5742c164, "address", [verifier]);
+    public static ContractView<ulong> NoticeOf(Address validator) =>
+        new(AbiCall.Encode(0x7497b562, "address", [validator]), static (ref r) => r.UInt64());
     public static ContractView<(Solidity.Links Links, Solidity.Modules Modules)> Parts =>
         new(AbiCall.Selector(0xb47e9c79), static (ref r) => (new Solidity.Links(r.Address(), r.Address(), r.Address(),
         r.Address(), r.Address()), new Solidity.Modules(r.Address(), r.Address(), r.Address(), r.Address(),
@@ -189,8 +196,6 @@ public static class RollupAbi
     public static Address? ReadEject(Bytes call) => AbiReader.ReadCall(call, 0x901d13e2, static (ref r) => r.Address());
     public static ImmutableArray<Bytes>? ReadMulticall(Bytes call) =>
         AbiReader.ReadCall(call, 0xac9650d8, static (ref r) => r.Array(static (ref r) => r.Bytes()));
-    public static Address? ReadOverrule(Bytes call) =>
-        AbiReader.ReadCall(call, 0x5742c164, static (ref r) => r.Address());
     public static (Address Account, bool Admitted)? ReadSetAdmitted(Bytes call) =>
         AbiReader.ReadCall(call, 0xb4cfcecb, static (ref r) => (r.Address(), r.Boolean()));
     public static Address? ReadSetCouncil(Bytes call) =>

@@ -31,10 +31,6 @@ public static class Solidity
         object[] IAbiStruct.Fields => [MarginPercent, MinFloor, MaxFloor];
     }
     public readonly record struct Fork(Hash256 Name, ulong Time);
-    public readonly record struct Gap(UInt256 Number, Solidity.Checkpoint Below, Solidity.Checkpoint Above) : IAbiStruct
-    {
-        object[] IAbiStruct.Fields => [Number, Below, Above];
-    }
     public readonly record struct Links(Address Rollup, Address Portal, Address AttestationJudge, Address FaultJudge,
         Address Governor);
     public readonly record struct Lock(IEnumerable<Address> Committee, UInt256 Signers, Bytes Signatures,

@@ -45,6 +45,12 @@ public interface IRollupContract
     /// </summary>
     bool HasRemedies { get; }
 
+    /// <summary>Whether the standby decides a lone veto. Otherwise the owner has to overrule the prover.</summary>
+    bool JudgesVetoes { get; }
+
+    /// <summary>The calldata that must come a notice before <c>close</c>; empty where none is needed.</summary>
+    Bytes CloseNotice { get; }
+
     /// <summary>The default periods of a deployment on a public L1.</summary>
     PublicPeriods Periods { get; }
 
@@ -73,6 +79,12 @@ public interface IRollupContract
     /// <param name="number">A checkpoint that the proof covers.</param>
     /// <param name="checkpoint">The hash of the proof's last checkpoint.</param>
     Bytes Veto(ulong number, Hash256 checkpoint);
+
+    /// <summary>The calldata by which governance takes a prover's veto away; null where it cannot.</summary>
+    Bytes? Overrule(Address prover);
+
+    /// <summary>The prover in such calldata; null for other calldata.</summary>
+    Address? ReadOverrule(Bytes call);
 
     /// <summary>Finds an open call for a checkpoint that the contract's views do not list; zero for none.</summary>
     /// <param name="client">L1.</param>

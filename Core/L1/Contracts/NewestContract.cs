@@ -32,12 +32,17 @@ internal record NewestContract(ulong Version) : IRollupContract
 
     public virtual bool HasRemedies => true;
 
+    public virtual bool JudgesVetoes => true;
+
+    public virtual Bytes CloseNotice => default;
+
     public virtual PublicPeriods Periods => PublicPeriods.Present;
 
     public virtual LateInclusion LateInclusionOf(int slotsPerEpoch, ulong proofWindow) =>
         new(slotsPerEpoch, proofWindow);
 
-    public virtual bool Judges(Evidence evidence) => evidence is Evidence.Equivocation or Evidence.SkippedCommit;
+    public virtual bool Judges(Evidence evidence) =>
+        evidence is Evidence.Equivocation { Duty.Kind: not MessageKind.CheckpointProposal } or Evidence.SkippedCommit;
 
     public virtual async Task<Bytes> SubmitProofAsync(
         ulong number,
@@ -51,6 +56,10 @@ internal record NewestContract(ulong Version) : IRollupContract
     }
 
     public virtual Bytes Veto(ulong number, Hash256 checkpoint) => RollupAbi.VetoAt(number, checkpoint);
+
+    public virtual Bytes? Overrule(Address prover) => null;
+
+    public virtual Address? ReadOverrule(Bytes call) => null;
 
     public virtual Task<Hash256> FindUnlistedCallAsync(
         IL1Client client,
@@ -67,7 +76,7 @@ internal record NewestContract(ulong Version) : IRollupContract
 
     public virtual ContractArtifact Artifact(string name) => ContractArtifact.Load(name);
 
-    public virtual AbiTuple Encode(RollupParameters parameters) => parameters.ToAbi();
+    public virtual AbiTuple Encode(RollupParameters parameters) => parameters.ToAbi().Add(parameters.L1BlockTime);
 
     public virtual AbiTuple EncodeVerifier(
         AbiTuple provers, ulong threshold, ulong secondCount, ulong secondThreshold) =>

@@ -6,8 +6,8 @@ namespace Cloud.L1.Contracts;
 /// <param name="AbsenceWindow">Time in which a validator answers a report. The present one outlasts a weekend.</param>
 public sealed record PublicPeriods(TimeSpan ProofWindow, TimeSpan CloseDelay, TimeSpan AbsenceWindow)
 {
-    /// <summary>Time for which L1 keeps blobs.</summary>
-    internal static TimeSpan BlobRetention { get; } = TimeSpan.FromDays(18);
+    /// <summary>Seconds between Ethereum's blocks. A development L1 counts none, since tests move its clock.</summary>
+    internal const uint L1BlockTime = 12;
 
     /// <summary>Those of a new rollup.</summary>
     internal static PublicPeriods Present { get; } =

@@ -14,6 +14,9 @@ namespace Cloud.L1.Contracts;
 /// <param name="WithdrawableAt">When the stake may be withdrawn; null while the validator is in the set or on its way into it.</param>
 public sealed record RegisteredValidator(Address Address, Address Withdrawer, UInt256 Stake, RegistrationStatus Status, DateTimeOffset? WithdrawableAt)
 {
+    /// <summary>From when it may exit at the set's floor. Only the answer to such an exit has it.</summary>
+    public DateTimeOffset? NoticeEnd { get; init; }
+
     /// <summary>Reads one from L1's newest block.</summary>
     /// <param name="client">L1.</param>
     /// <param name="rollup">The rollup contract.</param>
@@ -41,6 +44,8 @@ public sealed record RegisteredValidator(Address Address, Address Withdrawer, UI
     {
         RegistrationStatus.None => "not registered, or its stake is withdrawn",
         RegistrationStatus.Queued => $"joins the set in the next epoch, with a stake of {EtherAmount.Text(Stake)}",
+        RegistrationStatus.Active when NoticeEnd is { } end =>
+            $"stays in the set, which is at its floor; notice is given, so repeat the exit from {end:u} on",
         RegistrationStatus.Active => $"in the set, with a stake of {EtherAmount.Text(Stake)}",
         _ when WithdrawableAt is { } at => $"out of the set; {EtherAmount.Text(Stake)} can be withdrawn for {Withdrawer} from {at:u} on",
         _ => "leaves the set in the next epoch",

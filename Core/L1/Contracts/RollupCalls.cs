@@ -9,7 +9,7 @@ namespace Cloud.L1.Contracts;
 public static class RollupCalls
 {
     /// <summary>The version of the contract that this program deploys.</summary>
-    public const ulong Version = 4;
+    public const ulong Version = 5;
 
     /// <summary>Posts a checkpoint; the transaction carries its blobs.</summary>
     /// <param name="parentBlobsHash"><see cref="CheckpointRecord.BlobsHash"/> of the pending tip.</param>

@@ -102,8 +102,8 @@ public sealed record RollupParameters
     }
 
     /// <summary>
-    /// The same once all provers have signed. By default it is <see cref="WithdrawalDelay"/>, which runs beside it, so
-    /// that it delays no withdrawal.
+    /// The same once all provers of both implementations have signed. By default it is <see cref="WithdrawalDelay"/>,
+    /// which runs beside it, so that it delays no withdrawal.
     /// </summary>
     public ulong ShortChallengePeriod
     {
@@ -138,6 +138,9 @@ public sealed record RollupParameters
     /// <summary>Acts without a delay while the chain is stalled or vetoed; zero for nobody.</summary>
     public Address Council { get; init; }
 
+    /// <summary>Seconds between L1's blocks, by which periods count blocks too; 0 to count only time.</summary>
+    public uint L1BlockTime { get; init; }
+
     /// <summary>Seconds that a forced withdrawal takes, as the contract counts them.</summary>
     public ulong ExitTime => ProvingTime + ChallengePeriod + WithdrawalDelay;
 
@@ -147,6 +150,9 @@ public sealed record RollupParameters
 
     /// <summary>Seconds of <see cref="ProofWindow"/>.</summary>
     public ulong ProofTime => (ulong)ProofWindow * EpochSlots * SlotDuration;
+
+    /// <summary>The least close delay that leaves the owner a proof window to schedule a remedy, in seconds.</summary>
+    internal ulong SafeCloseDelay => GovernanceDelay + ProofTime;
 
     /// <summary>Whether a standby would wait longer than proving takes, and less than the proof window.</summary>
     internal bool HasValidStandbyDelay => StandbyDelay > ProvingTime && StandbyDelay < ProofTime;
@@ -170,6 +176,7 @@ public sealed record RollupParameters
     public static uint MinRingSize(uint epochSlots, uint proofWindow) => (uint)Math.Min(
         System.Numerics.BitOperations.RoundUpToPowerOf2((epochSlots * ((ulong)proofWindow + 2)) + 1), 1U << 31);
 
+    /// <summary>The fields up to the council. The port adds what its version has behind them.</summary>
     internal AbiTuple ToAbi() => new AbiTuple()
         .Add(GenesisHash).Add(ChainId).Add(GenesisTime).Add(SlotDuration).Add(EpochSlots).Add(CommitteeSize)
         .Add(CommitteeLag).Add(ChurnLimit).Add(InclusionWindow).Add(ProofWindow).Add(RingSize).Add(Stake)

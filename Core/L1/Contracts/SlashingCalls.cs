@@ -5,7 +5,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Contracts;
 
-/// <summary>Calldata about withholding and false entries.</summary>
+/// <summary>Calldata about withholding.</summary>
 public static class SlashingCalls
 {
     /// <summary>Reserves the next place for a locked checkpoint that has missed its inclusion window.</summary>
@@ -34,27 +34,4 @@ public static class SlashingCalls
     /// <returns>Calldata.</returns>
     public static Bytes SlashWithholding(Hash256 checkpoint, CompactSignature lockedData) =>
         RollupAbi.SlashWithholding(checkpoint, lockedData.R, lockedData.Vs);
-
-    /// <summary>Slashes a validator whose entry denies its lock vote for a checkpoint that the chain skipped.</summary>
-    /// <param name="slot">The checkpoint's slot.</param>
-    /// <param name="checkpoint">Its payload hash.</param>
-    /// <param name="vote">The lock vote.</param>
-    /// <param name="entry">The entry of a later slot.</param>
-    /// <param name="gap">The proven checkpoints around the slot.</param>
-    /// <returns>Calldata.</returns>
-    public static Bytes SlashFalseEntry(
-        ulong slot, Hash256 checkpoint, CompactSignature vote, SignedEntry entry, ProvenGap gap)
-    {
-        ArgumentNullException.ThrowIfNull(entry);
-        ArgumentNullException.ThrowIfNull(gap);
-        CompactSignature signature = CompactSignature.From(entry.Signature);
-        return RollupAbi.Slash(FaultJudgeAbi.SlashFalseEntry(
-            slot,
-            new EquivocatingMessage(checkpoint, vote).ToAbi(),
-            entry.Slot,
-            entry.UnlockedFrom,
-            signature.R,
-            signature.Vs,
-            new(gap.Number, gap.Below.ToAbi(), gap.Above.ToAbi())));
-    }
 }

@@ -36,7 +36,7 @@ internal sealed class AcceptedOrder(
     /// <summary>The slots with a chunk, sealed or open, that a later slot may still adopt.</summary>
     internal ImmutableArray<ulong> FindUnlocked() =>
     [
-        .. tree.Blocks.Where(block => block.Number > tree.Tips.Tips.Locked.Number).Select(static block => block.Slot)
+        .. tree.Blocks.Where(block => block.Number > tree.Tips.Bound.Number).Select(static block => block.Slot)
             .OfType<ulong>().Union(pending.Above(tree.Head.Hash).Select(static open => open.Slot)).Order(),
     ];
 

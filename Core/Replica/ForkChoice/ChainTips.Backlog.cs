@@ -177,6 +177,6 @@ public sealed partial class ChainTips
     private ImmutableArray<LockCertificate> FindBacklog() =>
     [
         .. _locks.Values.Where(held => held.Checkpoint.FirstBlock > Tips.Checkpointed.Number
-            && LastBlockOf(held.Checkpoint) <= Tips.Locked.Number && IsInChain(held.Checkpoint)),
+            && LastBlockOf(held.Checkpoint) <= Bound.Number && IsInChain(held.Checkpoint)),
     ];
 }

@@ -288,13 +288,13 @@ public sealed partial class ChainTips
 
         ulong fork = _root.Block.Number + (ulong)common;
         BlockId At(ulong number) => number > _root.Block.Number ? chain[(int)(number - _root.Block.Number) - 1].Block : _root.Block;
-        _chain = chain;
+        (_chain, Bound) = (chain, At(locked));
         _checkpointedSlot = checkpointed > _root.Block.Number ? chain[(int)(checkpointed - _root.Block.Number) - 1].Slot : _rootSlot;
         Tips = tips with
         {
             Proposed = chain.Count > 0 ? chain[^1].Block : _root.Block,
             Attested = At(attested),
-            Locked = At(locked),
+            Locked = At(Math.Max(checkpointed, Math.Min(locked, LastBeforeGap(chain)))),
             Checkpointed = At(checkpointed),
             Proven = proven > _root.Block.Number ? At(proven) : ProvenBelow(proven),
         };

@@ -63,6 +63,7 @@ public sealed partial class ChainTips
         _start = start.Block;
         _startProven = start.Proven ?? start.Block;
         (_ground, _top, _topNumber) = (SettledTip, SettledTip, start.Block.Number);
+        Bound = start.Block;
         Tips = new TipSet(start.Block, start.Block, start.Block, start.Proven ?? start.Block, start.Finalized ?? start.Block) { Locked = start.Block };
         _firm = _unchallenged = Tips.Finalized;
     }
@@ -518,7 +519,7 @@ public sealed partial class ChainTips
         }
     }
 
-    /// <summary>A lock whose parent's lock is not here, as after a rebuild, counts once the parent settles.</summary>
+    /// <summary>A lock above a gap, or without its parent's lock as after a rebuild, counts once that settles.</summary>
     private void AnchorLocks()
     {
         if (BindingLocks.Any(

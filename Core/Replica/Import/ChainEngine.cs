@@ -427,8 +427,9 @@ internal sealed class ChainEngine
         }
 
         // A replay lacks the inbox that decides this, and follows the journal's records instead.
-        if (!_journal.IsReplaying && effects.Any(static effect => effect is ChainEffect.TipMoved { Tip: Tip.Locked })
-            && _tree.Tips.FindParkable(NewestInbox) is { } slot)
+        bool mayPark = _tree.Tips.Bound != _tree.Tips.Tips.Locked
+            || effects.Any(static effect => effect is ChainEffect.TipMoved { Tip: Tip.Locked });
+        if (!_journal.IsReplaying && mayPark && _tree.Tips.FindParkable(NewestInbox) is { } slot)
         {
             Park(slot, now);
         }

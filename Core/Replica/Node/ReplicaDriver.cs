@@ -179,7 +179,7 @@ internal sealed class ReplicaDriver(
     private Hash256[] FindOrphans(DateTimeOffset at) =>
     [
         .. _tree.Blocks
-            .Where(block => block.Number > _tree.Tips.Tips.Locked.Number && block.Slot is { } slot
+            .Where(block => block.Number > _tree.Tips.Bound.Number && block.Slot is { } slot
                 && at > timetable.Deadlines(slot).Orphaned
                 && !(checkpoints.Find(slot) is { } proposed
                     && _tree.Tips.IsAncestor(block.Hash, proposed.Header.BlockHash)))

@@ -121,7 +121,7 @@ public sealed partial class ReplicaNode
         };
 
     private int CountUnlockedBefore(CheckpointHeader header) => _tree.Chain
-        .Where(block => block.Number > _tree.Tips.Tips.Locked.Number && block.Number < header.FirstBlock)
+        .Where(block => block.Number > _tree.Tips.Bound.Number && block.Number < header.FirstBlock)
         .Select(static block => block.Slot).Distinct().Count();
 
     // Rule 4: until a slot's sync deadline, no proposal may leave out what the node shows of that slot.
@@ -129,7 +129,7 @@ public sealed partial class ReplicaNode
     {
         Hash256 head = _tree.Tips.FindLastBlock(proposal) ?? default;
         return _tree.Chain.Any(block => block is { Proposal.Header: var chunk }
-                && block.Number > _tree.Tips.Tips.Locked.Number && IsDecided(chunk.Slot, chunk.Index)
+                && block.Number > _tree.Tips.Bound.Number && IsDecided(chunk.Slot, chunk.Index)
                 && !_tree.Tips.IsAncestor(block.Hash, head))
             || _pending.Above(_tree.Head.Hash).Any(block => IsDecided(block.Slot, block.Chunk));
 

@@ -216,7 +216,7 @@ internal sealed class OwnChunks(
         // Where the chain runs ahead of L1, a lock is as good as L1.
         int limit = runsAhead ? MaxUnlockedSlots
             : timetable.Consensus.Timing.Profile == TimingProfile.Sequential ? 0 : 1;
-        ulong locked = tree.Tips.Tips.Locked.Number;
+        ulong locked = tree.Tips.Bound.Number;
         int openSlots = !runsAhead
             ? tree.Tips.UnpublishedSlots
             : tree.Chain.Where(block => block.Number > locked).Select(static block => block.Slot).Distinct().Count();

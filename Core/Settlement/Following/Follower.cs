@@ -279,6 +279,10 @@ public sealed class Follower
         : number == 0 ? _watcher.Genesis
         : _bookmarks?.FindCheckpoint(number);
 
+    /// <summary>A checkpoint itself, or the last one of its batch; null if the stored events lack that.</summary>
+    internal PostedCheckpoint? FindEntryOf(PostedCheckpoint? posted) =>
+        posted is { Record.IsInsideBatch: true } ? FindEntryOf(_bookmarks?.FindCheckpoint(posted.Number + 1)) : posted;
+
     /// <summary>Whether a new state could begin. L1 and a store that began late lack the oldest blobs.</summary>
     internal async Task<bool> HasOldestBlobsAsync(CancellationToken token) => Tip.Posted.Number == 0
         || (FindFollowed(1) is { } first

@@ -157,12 +157,13 @@ public sealed class Keeper
         return new KeeperAction($"deposit in the place of message {messages + 1}", outcome);
     }
 
-    /// <summary>Lets the chain go on from the last good proof, if a veto has stood for the close delay.</summary>
-    /// <param name="last">The last checkpoint below every veto.</param>
+    /// <summary>Lets the chain go on from the last good proof, once the contract allows that.</summary>
+    /// <param name="find">Gives a checkpoint by its number.</param>
     /// <param name="view">L1.</param>
     /// <param name="token">Ends it.</param>
     /// <returns>Null if none is due: it is too early, the veto is gone, or the chain has ended.</returns>
-    internal async Task<KeeperAction?> RevokeAsync(CheckpointRecord last, WatcherView view, CancellationToken token)
+    internal async Task<KeeperAction?> RevokeAsync(
+        Func<ulong, CheckpointRecord> find, WatcherView view, CancellationToken token)
     {
         if (!SlowPoll.IsDue(_revocationTriedAt, view.Head))
         {
@@ -170,7 +171,8 @@ public sealed class Keeper
         }
 
         _revocationTriedAt = view.Head;
-        L1Request revocation = new(_rollup, RollupAbi.RevokeProofs(last.ToAbi()));
+        ulong last = await new ProofReader(_sender.Client, _rollup).ReadLastUnheldAsync(token).ConfigureAwait(false);
+        L1Request revocation = new(_rollup, RollupAbi.RevokeProofs(find(last).ToAbi()));
         SenderOutcome outcome = await _sender.SendAsync(revocation, token).ConfigureAwait(false);
         return outcome is SenderOutcome.NotSent { RevertData: { } data }
             && ContractArtifact.Rollup.Explain(data)?.Name is "ChainAlive" or "NothingToRevoke" or "ChainClosed"

@@ -50,10 +50,9 @@ internal sealed class CheckpointRepairer(
             return null;
         }
 
-        // A rival replaces L1's tip without the provers, so that is tried before it is dropped.
         ulong slot = locked.Checkpoint.Slot;
         bool isOwn = locked.Checkpoint.Hash == wrong.Record.PayloadHash;
-        ContractCallOutcome? outcome = wrong == view.State.Pending && !(isMendable && isOwn)
+        ContractCallOutcome? outcome = wrong == view.State.Pending && !isMendable
             ? await ReplaceAsync(locked, view.State, token).ConfigureAwait(false)
             : null;
         if (outcome is ContractCallOutcome.Mined)

@@ -92,7 +92,9 @@ internal sealed class Challenger(ProverAccount account, Address rollup, Hold? ho
 
         if (own is not null && (own.From <= proof.From || proof.PayableAt <= now))
         {
-            return Invariant($"Its veto stops payouts from checkpoint {own.From} on.");
+            return own.From <= proof.From && !proof.IsVetoed
+                ? "The standby has found that proof true, so it pays unless a second prover vetoes."
+                : Invariant($"Its veto stops payouts from checkpoint {own.From} on.");
         }
 
         if (!VetoRule.IsDue(halt.Cause, proof, terms.ChallengePeriod, _halted!.Value.Since, now))

@@ -1,4 +1,5 @@
 using Cloud.L1.Abi;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Watching;
@@ -11,7 +12,11 @@ namespace Cloud.Settlement.Proving;
 /// <param name="Hash">The statement.</param>
 internal sealed record DropStatement(ulong Number, Hash256 Hash)
 {
-    private static readonly Hash256 Tag = Keccak256.Hash("drop"u8);
+    /// <summary>What provers approve to say something of one kind about a checkpoint.</summary>
+    internal static Hash256 HashOf(
+        ReadOnlySpan<byte> kind, ulong l1ChainId, Address rollup, ulong number, CheckpointRecord entry) =>
+        Keccak256.Hash(
+            new AbiTuple().Add(Keccak256.Hash(kind)).Add(l1ChainId).Add(rollup).Add(number).Add(entry.Hash()).Encode());
 
     /// <summary>The statements of all unproven postings, oldest first.</summary>
     internal static IEnumerable<DropStatement> AllOf(ulong l1ChainId, Address rollup, RollupState state) =>
@@ -37,7 +42,6 @@ internal sealed record DropStatement(ulong Number, Hash256 Hash)
             first--;
         }
 
-        AbiTuple fields = new AbiTuple().Add(Tag).Add(l1ChainId).Add(rollup).Add(first).Add(entry.Hash());
-        return new DropStatement(first, Keccak256.Hash(fields.Encode()));
+        return new DropStatement(first, HashOf("drop"u8, l1ChainId, rollup, first, entry));
     }
 }

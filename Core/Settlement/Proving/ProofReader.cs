@@ -103,6 +103,10 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         await ReadAsync(rollup, RollupAbi.Ended, cancellationToken)
             .ConfigureAwait(false) is (true, var last) ? last : null;
 
+    /// <summary>Reads the number of the newest proven checkpoint that no veto holds.</summary>
+    internal async Task<ulong> ReadLastUnheldAsync(CancellationToken token) =>
+        (await ReadAsync(rollup, RollupAbi.Ended, token).ConfigureAwait(false)).Number;
+
     /// <summary>The proof of a checkpoint that L1's events show as proven.</summary>
     internal async Task<AcceptedProof> ReadProofAsync(ulong number, CancellationToken token) =>
         await FindProofAsync(number, token).ConfigureAwait(false) is { } proof

@@ -14,7 +14,7 @@ namespace Cloud.Settlement.Proving;
 /// <remarks>
 /// Provers find each other's endorsements on L1, or in a store that all of them can reach. Where the contract
 /// allows it, a prover also vetoes a proof that it refutes, and objects to a checkpoint that it cannot prove. As a
-/// standby prover it proves once proofs have stopped.
+/// standby prover it decides a veto, and proves once proofs have stopped.
 /// </remarks>
 public sealed class Prover
 {
@@ -28,6 +28,7 @@ public sealed class Prover
     private readonly Challenger? _challenger;
     private readonly Confirmer? _confirmer;
     private readonly Objector? _objector;
+    private readonly Arbiter? _arbiter;
     private readonly OriginTrust? _origin;
 
     // For the verifier and for the standby, which can both have this key.
@@ -77,6 +78,7 @@ public sealed class Prover
             _challenger = new Challenger(account, options.Rollup, _hold);
             _confirmer = new Confirmer(follower, account, sender ?? account.Sender, options, Endorse);
             _objector = new Objector(account, options);
+            _arbiter = new Arbiter(follower, account, options);
             _origin = new OriginTrust(account);
         }
     }
@@ -126,12 +128,20 @@ public sealed class Prover
             }
 
             // A sole prover has made its origin's proof itself, but a former one has not.
+            bool judges = Terms is { Contract.JudgesVetoes: true, Standby.Set: var reserve }
+                && reserve.First.Contains(_key.Address);
             bool hasPeers = IsRegistered ? Terms.Provers.Length > 1 : Terms.MayVeto(_key.Address);
-            if (disputed is null && hasPeers && _origin is not null
+            if ((judges || (disputed is null && hasPeers)) && _origin is not null
                 && await _origin.FindDoubtAsync(_follower.Origin, view.Head.Timestamp, cancellationToken)
                     .ConfigureAwait(false) is { } doubt)
             {
-                return step with { Warning = doubt };
+                return step with { Warning = step.Warning ?? doubt };
+            }
+
+            if (judges && _arbiter is not null && _follower.IsTipExecuted)
+            {
+                await _arbiter.StepAsync(view, Terms, to => !AwaitsMend(to, view), sent, cancellationToken)
+                    .ConfigureAwait(false);
             }
 
             if (unprovable is not null && Terms.Contract.HasRemedies && _objector is not null)

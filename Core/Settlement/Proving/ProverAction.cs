@@ -17,4 +17,10 @@ public enum ProverAction
 
     /// <summary>It takes back a veto that it has cast for lack of data, since it has now checked all proofs.</summary>
     Lift,
+
+    /// <summary>As a standby prover, it says whether a proof that a veto holds is true.</summary>
+    Verdict,
+
+    /// <summary>It gives the rollup the verdict of the standby's provers.</summary>
+    Judgement,
 }

@@ -15,6 +15,7 @@ public sealed record ProverTransaction(ProverAction Action, ulong To, SenderOutc
     private string Subject => Action switch
     {
         ProverAction.Objection => "to",
+        ProverAction.Verdict or ProverAction.Judgement => "on the vetoed proof of",
         ProverAction.Lift => "of its veto, after checking up to",
         _ => "of the proof up to",
     };

@@ -105,7 +105,7 @@ public sealed partial class RollupL1
                     });
                     break;
                 case RollupEvent.ChainPruned pruned:
-                    changes.Add(new RollupChange.ChainPruned(pruned.ProvenNumber));
+                    changes.Add(ChangeOf(pruned, block.StateAt(log), block.Header.Timestamp));
                     break;
                 case RollupEvent.EpochProven proven:
                     changes.Add(new RollupChange.EpochProven(proven.To));
@@ -125,6 +125,16 @@ public sealed partial class RollupL1
             Inbox = block.After.Inbox,
         };
     }
+
+    /// <summary>A revocation of what has not expired closes the first slot, as a roll-back does.</summary>
+    private RollupChange ChangeOf(RollupEvent.ChainPruned pruned, RollupState before, ulong time) =>
+        before.At(pruned.ProvenNumber + 1) is { Record: var first }
+        && _options.Clock.EpochAt(time) <= _options.Clock.EpochOf(first.Slot) + _options.Clock.ProofWindow
+            ? new RollupChange.CheckpointInvalidated(pruned.ProvenNumber + 1, first.PayloadHash)
+            {
+                RolledBackSlot = first.Slot,
+            }
+            : new RollupChange.ChainPruned(pruned.ProvenNumber);
 
     /// <summary>Tells a mended checkpoint and those above it again; null if one leaves the chain first.</summary>
     /// <remarks>Anybody can mend anything, so a mend that changes nothing costs at most one reading.</remarks>

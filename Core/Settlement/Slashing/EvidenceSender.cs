@@ -139,13 +139,14 @@ public sealed class EvidenceSender
 
     /// <summary>Why evidence would cost its sender more than the offender; null if it is worth sending.</summary>
     /// <remarks>
-    /// The first penalty ejects a validator, which is worth any fee. Afterwards it can still sign faults for each
+    /// The first penalty is worth any fee, as it ejects above the floor. Afterwards a key can sign faults for each
     /// slot of its committees, and with a small penalty these would drain the sender's key.
     /// </remarks>
     private async Task<string?> FindLossAsync(
         RegisteredValidator offender, Bytes evidence, WatcherView view, CancellationToken cancellationToken)
     {
-        if (offender.Status != RegistrationStatus.Exiting)
+        if (offender.Status != RegistrationStatus.Exiting
+            && !view.State.Punishments.Any(punishment => punishment.Validator == offender.Address))
         {
             return null;
         }
@@ -166,7 +167,7 @@ public sealed class EvidenceSender
         UInt256 penalty = penalties.Of(penalties.Equivocation, offender.Stake);
         return obstacle is ContractCallOutcome.Delayed delayed ? delayed.Reason
             : obstacle is null && penalty <= view.Head.BaseFeePerGas * gas
-                ? $"it is ejected already, and the gas costs more than its penalty of {EtherAmount.Text(penalty)}"
+                ? $"it is punished already, and the gas costs more than its penalty of {EtherAmount.Text(penalty)}"
             : null;
     }
 

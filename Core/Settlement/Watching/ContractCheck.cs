@@ -148,7 +148,7 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
         return null;
     }
 
-    /// <summary>Who equivocates is ejected, and is in the set again only after a new registration.</summary>
+    /// <summary>Who equivocates is ejected until a new registration, or at the set's floor loses only stake.</summary>
     private async Task<string?> InPunishmentsAsync(RollupEvent[] events)
     {
         IEnumerable<RollupEvent> newest =
@@ -158,7 +158,9 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
         {
             if (await ReadAsync(RollupAbi.Validators(validator)).ConfigureAwait(false) is { } entry
                 && RegisteredValidator.Of(validator, entry)
-                    is { Status: RegistrationStatus.Queued or RegistrationStatus.Active })
+                    is { Status: RegistrationStatus.Queued or RegistrationStatus.Active } seated
+                && seated.Stake == await ReadAsync(RollupAbi.RequiredStake).ConfigureAwait(false)
+                && await ReadAsync(RollupAbi.EquivocationPenalty).ConfigureAwait(false) != 0)
             {
                 return $"a punishment of {validator}, which the contract has not ejected";
             }

@@ -57,18 +57,10 @@ internal sealed class GuaranteeGas(
             "evidence: a proposer withheld it",
             SlashingCalls.SlashWithholding(withheld.Hash, CompactSignature.From(had))).ConfigureAwait(false);
 
-        byte[] liar = keys[committee.Members[^2]];
-        CheckpointHeader skipped = After(missing, 0);
-        SignedEntry denial = new(1, 0, Secp256k1.Sign(liar, _domains.Digest(SignedEntry.StatementOf(1, 0))));
-        ProvenGap gap = new(0, CheckpointRecord.Genesis(default), first);
-        await AddAsync("evidence: a lock denied", SlashingCalls.SlashFalseEntry(
-            0, skipped.Hash, Sign(liar, skipped, AttestationKind.Locked), denial, gap)).ConfigureAwait(false);
-
         (string, Duty)[] faults =
         [
             ("two flashblocks", Duty.Flashblock(1, 2, 3)),
             ("two chunks", Duty.ChunkProposal(1, 2)),
-            ("two checkpoints", Duty.CheckpointProposal(1)),
             ("two attestations of a chunk", Duty.ChunkAttestation(1, committee.ProposerAt(1), 2, AttestationKind.Executed)),
             ("two attestations of a checkpoint", Duty.CheckpointAttestation(1, AttestationKind.Executed)),
             ("two lock votes", Duty.CheckpointAttestation(1, AttestationKind.Locked)),

@@ -25,6 +25,7 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
 
     private volatile string? _hostedValidator;
     private volatile bool _hasHostedSlot;
+    private volatile bool _isNoticeOver;
 
     private string[] Where => ["--rollup", $"{site.Rollup}", "--url", $"{site.Gateways[0].Node.Api}"];
 
@@ -56,9 +57,14 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         _ => Task.CompletedTask,
     };
 
-    /// <summary>Waits for what luck decides, so that the time for the errands measures only the product.</summary>
+    /// <summary>Waits for a notice and for luck, so that the time for the errands measures only the product.</summary>
     internal async Task AwaitDrawAsync()
     {
+        if (run.Has(Item.ExitBelowFloor))
+        {
+            await run.UntilAsync(2 * Site.GovernanceSlots, () => Task.FromResult(_isNoticeOver));
+        }
+
         if (!run.Has(Item.HostedValidator))
         {
             return;
@@ -187,21 +193,26 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         await cloud.TryAsync(CloudCommand.Owner, "validator", "exit", $"{leaver}", "--data", site.Origin);
     }
 
-    /// <summary>A validator leaves a set that is at its floor. Ends when L1 has a slot of the others alone.</summary>
+    /// <summary>A validator leaves a set at its floor, after notice. Ends when L1 has a slot of the others alone.</summary>
     private async Task ShrinkCommitteeAsync()
     {
         L1Account user = await OpenAccountAsync(26);
         await UntilAsync(async () => await site.Gateways[0].Node.ReadTipAsync("checkpointed", run.Token) > 0);
 
         Address leaver = site.Deployment.Genesis.Validators[0];
+        await UntilAsync(LeaveAsync);
+        await run.WaitAsync(Site.GovernanceSlots);
+        _isNoticeOver = true;
         ulong? first = null;
-        await UntilAsync(async () => await ExitAsync(leaver, CloudCommand.Owner, "--force", "--data", site.Origin)
+        await UntilAsync(async () => await LeaveAsync()
             && (first ??= await FindSmallerAsync()) is not null
             && (await site.Gateways[0].Node.ListAsync("slots", run.Token))
                 .Exists(slot => (ulong)slot["slot"]! >= first && $"{slot["result"]}" == "checkpoint-mined"));
         run.Say("L1 has a slot of a committee below the floor");
 
         Task UntilAsync(Func<Task<bool>> holds) => KeepAwakeUntilAsync(user, holds);
+
+        Task<bool> LeaveAsync() => ExitAsync(leaver, CloudCommand.Owner, "--force", "--data", site.Origin);
 
         async Task<ulong?> FindSmallerAsync() =>
             await site.Gateways[0].Node.GetAsync("committee", run.Token) is var committee

@@ -73,4 +73,5 @@ internal enum Item
     TwinMember,
     WrongBody,
     StandingVeto,
+    FalseVeto,
 }

@@ -10,6 +10,8 @@ namespace Cloud.Load.Chaos;
 /// <summary>What L1 and its providers do to the rollup.</summary>
 internal sealed class L1Faults(Run run, PublicL1 l1, Site site, Mishaps mishaps)
 {
+    private ProofReader Proofs => new(l1.Client, site.Rollup);
+
     internal Task RunAsync(Item item, Random random) => item switch
     {
         Item.Outage when random.Next(3) == 0 => mishaps.LastAsync("L1 halts", random, isOn => l1.IsHalted = isOn),
@@ -25,7 +27,8 @@ internal sealed class L1Faults(Run run, PublicL1 l1, Site site, Mishaps mishaps)
             "the providers fail one request in five",
             random,
             isOn => Array.ForEach(l1.Providers, provider => provider.IsHealthy = !isOn)),
-        Item.StandingVeto => VetoAsync(),
+        Item.StandingVeto => VetoUnjudgedAsync(),
+        Item.FalseVeto => VetoFalselyAsync(),
         Item.UnknownFork => l1.ForkAsync(),
         Item.NoFinality => HoldFinalityAsync(),
         _ => Task.CompletedTask,
@@ -82,29 +85,43 @@ internal sealed class L1Faults(Run run, PublicL1 l1, Site site, Mishaps mishaps)
         }
     }
 
-    /// <summary>A prover vetoes a good proof, and nobody overrules it. The fault ends with the revocation.</summary>
-    private async Task VetoAsync()
+    /// <summary>A prover vetoes a good proof while the standby is away. The fault ends with the revocation.</summary>
+    private async Task VetoUnjudgedAsync()
     {
-        await l1.FundAsync(Site.IdleProver.Address);
-        (Address rollup, ulong next) = (site.Deployment.Genesis.Rollup, 1);
-        ProofReader reader = new(l1.Client, rollup);
-
         // The first proof stays, so that the chain goes back to a state that is not genesis. After some 20 checkpoints
         // a node that prunes has lost the state of block 0, and must go back to a later one of its own.
-        ulong kept = run.Has(Item.Pruning) ? 22UL : 1;
+        await VetoAsync(above: run.Has(Item.Pruning) ? 22UL : 1);
+        await run.RequireAsync(
+            Check.Liveness, 2 * Site.CloseSlots, "a keeper has revoked the vetoed proofs",
+            async () => (await Proofs.ReadVetoesAsync(run.Token)).IsEmpty);
+    }
+
+    /// <summary>The veto is never lifted, so the standby has to uphold every later proof too.</summary>
+    private async Task VetoFalselyAsync()
+    {
+        ulong vetoed = await VetoAsync(above: 0);
+        await run.RequireAsync(
+            Check.Liveness, Verdict.ProofSlots, "the standby has upheld the vetoed proof",
+            async () => await Proofs.FindProofAsync(vetoed, run.Token) is { IsVetoed: false }
+                && !(await Proofs.ReadVetoesAsync(run.Token)).IsEmpty);
+    }
+
+    /// <returns>The first checkpoint of the vetoed proof.</returns>
+    private async Task<ulong> VetoAsync(ulong above)
+    {
+        await l1.FundAsync(Site.IdleProver.Address);
+        AcceptedProof? last = null;
         await run.RequireAsync(Check.Errands, 2 * Verdict.ProofSlots, "a proof is vetoed", async () =>
         {
-            if (await reader.FindProofAsync(next, run.Token) is not { } proof)
+            if (await Proofs.FindProofAsync((last?.To ?? 0) + 1, run.Token) is not { } proof)
             {
                 return false;
             }
 
-            next = proof.To + 1;
-            return proof.From > kept && await new L1Account(l1, Site.IdleProver)
-                .TransactAsync(run, rollup, ByName.Rollup("veto", proof.From)) is { Succeeded: true };
+            last = proof;
+            return proof.From > above && await new L1Account(l1, Site.IdleProver)
+                .TransactAsync(run, site.Rollup, ByName.Rollup("veto", proof.From)) is { Succeeded: true };
         });
-        await run.RequireAsync(
-            Check.Liveness, 2 * Site.CloseSlots, "a keeper has revoked the vetoed proofs",
-            async () => (await reader.ReadVetoesAsync(run.Token)).IsEmpty);
+        return last!.From;
     }
 }

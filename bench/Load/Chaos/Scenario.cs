@@ -76,6 +76,10 @@ internal sealed record Scenario(int Seed, ImmutableSortedSet<Item> Items)
 
         // A node stops asking a stale endpoint, and so would not meet this one.
         (MuteEndpoint, 0.2, static it => !it.Has(StaleEndpoint)),
+
+        // It runs the standby, which would end both other faults early.
+        (FalseVeto, 0.8, static it =>
+            it.Has(TwoOfThreeProvers) && !it.Has(StandingVeto) && !it.Has(ProverAwayPastWindow)),
     ];
 
     /// <summary>The bugs to plant after the faults, one at a time.</summary>

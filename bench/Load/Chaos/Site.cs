@@ -21,11 +21,15 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     /// <summary>The least close delay that this proof window allows.</summary>
     internal const int CloseSlots = (ShortProofWindow + 1) * EpochSlots;
 
+    /// <summary>The governance delay, rounded up.</summary>
+    internal const int GovernanceSlots = 34;
+
     private static readonly string BuilderSecret = new('7', 64);
+
     /// <summary>Has nothing on L1 but what the treasury pays it.</summary>
     internal static readonly Address FeeRecipient = Address.Parse(new string('e', 40));
 
-    /// <summary>The third prover, or else the standby. It runs no process.</summary>
+    /// <summary>The third prover. It runs no process.</summary>
     internal static readonly TestAccount IdleProver = TestAccount.Of(31);
 
     /// <summary>A close delay below the governance delay needs a council. This one never acts.</summary>
@@ -34,6 +38,8 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     private static readonly TestAccount OutsideProver = TestAccount.Of(30);
     private static readonly TestAccount SecondKey = TestAccount.Of(33);
     private static readonly TestAccount SpareSecondKey = TestAccount.Of(34);
+    private static readonly TestAccount StandbyKey = TestAccount.Of(35);
+    private static readonly TestAccount SecondStandbyKey = TestAccount.Of(36);
     private static readonly TestAccount HostPayer = TestAccount.Of(1);
 
     private readonly List<Machine> _all = [];
@@ -107,7 +113,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
                 "--prover", $"{IdleProver.Address}", "--second-prover", $"{SpareSecondKey.Address}",
                 "--second-threshold", "1",
             ]
-            : ["--standby-provers", $"{IdleProver.Address}", "--standby-second-prover", $"{SpareSecondKey.Address}"];
+            : [];
         string[] words =
         [
             "deploy", "--data", Origin, "--committee", $"{validators}", "--profile", $"{profile}",
@@ -116,6 +122,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
             "--max-pause", "10s", "--governance-delay", "400s",
             "--owner", $"{CloudCommand.Owner.Address}", "--blobs", _archives[0].Address,
             "--second-prover", $"{SecondKey.Address}", .. provers,
+            "--standby-provers", $"{StandbyKey.Address}", "--standby-second-prover", $"{SecondStandbyKey.Address}",
             "--ingest", run.Has(Item.CertifiedBatches) ? "certified" : "leader",
 
             // Short chunks give many blocks for little CPU. A block keeps room for the largest transaction.
@@ -410,19 +417,35 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
         return keystore;
     }
 
-    private async Task AddSecondProverAsync()
+    private async Task<Machine> AddProverAsync(string name, TestAccount key)
     {
-        _all.Add(SecondProver = new Machine(run, "second-prover") { Program = "node" });
-        SecondProver.Arguments.AddRange(
+        await l1.FundAsync(key.Address);
+        Machine prover = new(run, name) { Program = "cloud" };
+        _all.Add(prover);
+        prover.Settings["PROVER_KEY"] = key.PrivateKey;
+        prover.Arguments.AddRange(
+        [
+            "prove", .. l1.Providers.SelectMany(static provider => (string[])["--l1", $"{provider.Address}"]),
+            "--beacon", $"{l1.Beacon}", "--rollup", $"{Rollup}", "--key-env", "PROVER_KEY", "--data", prover.Data,
+        ]);
+        return prover;
+    }
+
+    private async Task<Machine> AddSecondProverAsync(string name, TestAccount key)
+    {
+        Machine prover = new(run, name) { Program = "node" };
+        _all.Add(prover);
+        prover.Arguments.AddRange(
         [
             Checkout.PathOf($"{(run.Scenario.Bugs.IsEmpty ? "clients" : "artifacts/planted")}/prover/dist/cli.js"),
-            "--l1", l1.Urls, "--beacon", $"{l1.Beacon}", "--rollup", $"{Rollup}", "--data", SecondProver.Data,
-            "--keystore", await GiveKeyAsync(SecondProver, SecondKey), "--listen", SecondProver.Node.Url.Authority,
+            "--l1", l1.Urls, "--beacon", $"{l1.Beacon}", "--rollup", $"{Rollup}", "--data", prover.Data,
+            "--keystore", await GiveKeyAsync(prover, key), "--listen", prover.Node.Url.Authority,
 
             // The silos of a cluster share the reports.
             .. (run.Has(Item.Cluster) ? Gateways.TakeLast(1) : Gateways).Append(NextHost).OfType<Machine>()
                 .SelectMany(static gateway => (string[])["--gateway", $"{gateway.Node.Api}rpc"]),
         ]);
+        return prover;
     }
 
     private async Task AddOthersAsync()
@@ -453,17 +476,12 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
             Gateways = [.. Gateways, tower];
         }
 
-        await AddSecondProverAsync();
-        if (run.Has(Item.TwoOfThreeProvers))
+        SecondProver = await AddSecondProverAsync("second-prover", SecondKey);
+        Prover = run.Has(Item.TwoOfThreeProvers) ? await AddProverAsync("prover", OutsideProver) : null;
+        if (run.Has(Item.FalseVeto))
         {
-            await l1.FundAsync(OutsideProver.Address);
-            _all.Add(Prover = new Machine(run, "prover") { Program = "cloud" });
-            Prover.Settings["PROVER_KEY"] = OutsideProver.PrivateKey;
-            Prover.Arguments.AddRange(
-            [
-                "prove", .. l1.Providers.SelectMany(static provider => (string[])["--l1", $"{provider.Address}"]),
-                "--beacon", $"{l1.Beacon}", "--rollup", $"{Rollup}", "--key-env", "PROVER_KEY", "--data", Prover.Data,
-            ]);
+            await AddProverAsync("standby", StandbyKey);
+            await AddSecondProverAsync("second-standby", SecondStandbyKey);
         }
     }
 }

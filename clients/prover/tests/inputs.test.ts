@@ -182,7 +182,7 @@ test('it does not start without options, with a bare key, or on older contracts'
   const cases: [string[], number, RegExp][] = [
     [[], 2, /are required/],
     [[...good, '--keystore', join(folder, 'key')], 1, /it is no keystore of version 3\n$/],
-    [good, 1, /has contract version 3, and this prover needs version 4/],
+    [good, 1, /has contract version 3, and this prover needs version 4 or 5/],
   ];
   for (const [args, code, words] of cases) {
     const prover = launch(t, process.execPath, join(root, 'clients/prover/dist/cli.js'), ...args);

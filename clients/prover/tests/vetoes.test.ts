@@ -1,13 +1,25 @@
 // When a prover without a verdict vetoes. An L1 block takes 12 s, so the challenge period has 300 of them.
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
+import type { Progress } from '../dist/derivation/derivation.js';
 import { vetoes } from '../dist/duties/policy.js';
+import { verdictOn } from '../dist/duties/verdicts.js';
 import { accepted, checkpoints, event, openChain, padded, proposed, viewOf } from './fixtures.js';
 
 const first = checkpoints[0]!;
 const [unfit, absent, right] = ['0x01', '0x02', '0x03'];
 const mends = (own: string, count = 1) => Array.from({ length: count }, () => event('CheckpointMended', 1n, own, '0x'));
 const proof = event('EpochProven', 1n, 1n, first.payloadHash);
+
+test('a standby upholds what it has followed against one veto, and refutes only a wrong execution', () => {
+  const { ledger } = viewOf([proposed(first), proof]);
+  const verdict = (endorsable: number, against: number, kind?: string) => {
+    const stop = kind ? { kind, entry: { ...first, number: 1 } } as Progress['stop'] : undefined;
+    return verdictOn(ledger, { followed: endorsable, endorsable, stop }, 1, against)?.isTrue;
+  };
+  assert.deepEqual([verdict(1, 1), verdict(1, 2), verdict(0, 1)], [true, undefined, undefined]);
+  assert.deepEqual([verdict(0, 2, 'diverged'), verdict(0, 1, 'unreadable')], [false, undefined]);
+});
 
 /** A prover at a checkpoint with a wrong body. */
 function stopped(t: TestContext) {

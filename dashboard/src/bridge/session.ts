@@ -108,9 +108,9 @@ export class Session {
     if (!this.isOnPublicL1) {
       return;
     }
-    const vetoes = await this.l1.ask((client) =>
-      client.readContract({ address: this.rollup, abi: rollupAbi, functionName: 'vetoes' }).catch(absent));
-    if (vetoes !== null && vetoes[0].length > 0) {
+    const payout = await this.l1.ask((client) => client.readContract(
+      { address: this.rollup, abi: rollupAbi, functionName: 'payoutOf', args: [0n] }).catch(absent));
+    if (payout?.[4]) {
       throw new Refusal('A prover has vetoed a proof of this rollup. A deposit could not be withdrawn until the veto '
         + 'ends, which can take weeks.');
     }

@@ -1,6 +1,6 @@
 import { encodeFunctionData, erc20Abi, isAddressEqual, size, zeroHash, type Address, type Hex } from 'viem';
 import { api, read } from '../api/client.js';
-import { tokenBridgeAbi } from '../chain/abi.js';
+import { rebasingAbi, tokenBridgeAbi } from '../chain/abi.js';
 import { readAddress } from '../chain/address.js';
 import { plain, Refusal, sentenceOf, units } from '../text.js';
 import type { Chain } from './chain.js';
@@ -50,6 +50,7 @@ export async function depositToken(
   const { account, l1, sent } = session;
   await check(session, l1, token, to, amount);
   await session.checkProving();
+  await checkRebasing(session, token);
   try {
     await prepareCrossing(session, token, transfers);
     const allowed = await l1.ask((client) => client.readContract(
@@ -102,6 +103,18 @@ async function check(session: Session, source: Chain, token: Token, to: Address,
   const held = await balanceOf(source, source === l2 ? token.onL2 : token.onL1, session.account);
   if (held < amount) {
     throw new Refusal(`The account has only ${amountOf(token, held)} on ${source.name}.`);
+  }
+}
+
+/** The L2 token keeps its amount, so a balance that changes by itself would be lost, or taken. */
+async function checkRebasing({ l1, account }: Session, { onL1, onL2, bridge }: Token): Promise<void> {
+  const shares = await Promise.all(rebasingAbi.map(({ name }) => l1.ask((client) =>
+    client.readContract({ address: onL1, abi: rebasingAbi, functionName: name, args: [account] }).catch(absent))));
+  const owed = await l1.ask((client) => client.readContract(
+    { address: bridge, abi: tokenBridgeAbi, functionName: 'deposits', args: [onL1, onL2] }).catch(absent));
+  if (shares.some((answer) => answer !== null) || await balanceOf(l1, onL1, bridge) < (owed ?? 0n)) {
+    throw new Refusal('The token on L1 rebases: its balances change without a transfer, which the bridge cannot '
+      + 'carry. Deposit a wrapped form of it, whose balances stay.');
   }
 }
 

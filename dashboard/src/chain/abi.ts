@@ -15,7 +15,7 @@ export const rollupAbi = parseAbi([
   'function portal() view returns (address)',
   'function ended() view returns (bool isEnded, uint256 number)',
   'function unbackedEther() view returns (uint256)',
-  'function vetoes() view returns (address[] verifiers, uint256[] numbers, uint256[] times)',
+  'function payoutOf(uint256 number) view returns (uint256, uint256, uint256, uint256, bool isVetoed)',
   'function council() view returns (address account, bool mayAct)',
   'function genesisTime() view returns (uint256)',
   `event DepositQueued(uint256 indexed index, address indexed sender, address indexed to, ${
@@ -39,11 +39,19 @@ export const portalAbi = parseAbi([
 export const tokenBridgeAbi = parseAbi([
   'function announce()',
   'function bridgeERC20To(address local, address remote, address to, uint256 amount, uint32 extraGas, bytes data)',
+  'function deposits(address local, address remote) view returns (uint256)',
   'function isOpen() view returns (bool)',
   'function remoteToken() view returns (address)',
   `event ERC20BridgeInitiated(address indexed local, address indexed remote, address indexed from, ${
     'address to, uint256 amount, bytes data'})`,
   'event DepositReturned(address indexed local, address indexed remote, address indexed from, uint256 amount)',
+]);
+
+/** What tokens answer whose balances are shares of a sum that changes: those of Lido, Aave and Origin. */
+export const rebasingAbi = parseAbi([
+  'function sharesOf(address holder) view returns (uint256)',
+  'function scaledBalanceOf(address holder) view returns (uint256)',
+  'function creditsBalanceOf(address holder) view returns (uint256)',
 ]);
 
 /** Solidity's own errors are always known. The others are the bridge's and OpenZeppelin's (ERC-6093). */

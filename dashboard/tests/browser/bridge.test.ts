@@ -54,12 +54,12 @@ test('on a public L1, ETH is not sent into a rollup that has unbacked ETH, a vet
   assert.equal(chains.sent.length, 0);
 
   chains.unbacked = 0n;
-  chains.vetoes = [token.onL1];
+  chains.isVetoed = true;
   await deposit('2');
   await refusal().getByText('A prover has vetoed a proof').waitFor();
   assert.equal(chains.sent.length, 0);
 
-  chains.vetoes = [];
+  chains.isVetoed = false;
   chains.isStalled = true;
   await deposit('2');
   await refusal().getByText('earlier deposit is overdue').waitFor();
@@ -68,6 +68,14 @@ test('on a public L1, ETH is not sent into a rollup that has unbacked ETH, a vet
   chains.isStalled = false;
   await deposit('2');
   await page.locator('.transfer[data-stage=sent]').waitFor();
+});
+
+test('a token that rebases is not deposited', async () => {
+  chains.rebases = true;
+  await page.goto(`${desk.url}/bridge`);
+  await deposit('1', token.onL2);
+  await refusal().getByText('The token on L1 rebases').waitFor();
+  assert.equal(chains.sent.length, 0);
 });
 
 for (const [symbol, address] of [['ETH', ''], ['USD', token.onL2]] as const) {

@@ -4,7 +4,7 @@ import {
   parseAbiParameters, toHex, zeroHash, type Address, type Hex,
 } from 'viem';
 import type { Network } from '../../src/api/types.js';
-import { rollupAbi, tokenBridgeAbi } from '../../src/chain/abi.js';
+import { rebasingAbi, rollupAbi, tokenBridgeAbi } from '../../src/chain/abi.js';
 
 const of = (digit: string): Address => `0x${digit.repeat(40)}`;
 export const account = of('1');
@@ -35,8 +35,11 @@ export class Chains {
 
   /** Wei that block 0 has given away. */
   unbacked = 0n;
-  vetoes: Address[] = [];
+  isVetoed = false;
   isStalled = false;
+
+  /** Whether the token tells the shares of a holder. */
+  rebases = false;
 
   /** The wallet's account. Only the first one has ETH. */
   account = account;
@@ -111,18 +114,19 @@ export class Chains {
 
   #call(data: Hex): Hex {
     const word = (value: number | bigint) => toHex(value, { size: 32 });
-    const abi = [...rollupAbi, ...erc20Abi, ...tokenBridgeAbi];
+    const abi = [...rollupAbi, ...erc20Abi, ...tokenBridgeAbi, ...rebasingAbi];
     const isKnown = !data.startsWith(keccak256(toHex('FINALIZATION_PERIOD_SECONDS()')).slice(0, 10));
     const name = isKnown ? decodeFunctionData({ abi, data }).functionName : null;
-    if (this.symbol === null && (name === 'name' || name === 'symbol' || name === 'decimals')) {
+    const isNameless = this.symbol === null && (name === 'name' || name === 'symbol' || name === 'decimals');
+    if (isNameless || (!this.rebases && rebasingAbi.some((view) => view.name === name))) {
       throw Object.assign(Object.create(null) as Error, { code: 3, message: 'execution reverted' });
     }
     switch (name) {
       case 'genesisTime': return word(Math.floor(Date.parse(this.network.timing.genesis) / 1000));
       case 'unbackedEther': return word(this.unbacked);
-      case 'vetoes':
-        return encodeFunctionResult({ abi: rollupAbi, functionName: name, result: [this.vetoes, [], []] });
-      case 'council': return pad(this.isStalled || this.vetoes.length > 0 ? '0x01' : '0x00', { size: 64 });
+      case 'payoutOf':
+        return encodeFunctionResult({ abi: rollupAbi, functionName: name, result: [0n, 0n, 0n, 0n, this.isVetoed] });
+      case 'council': return pad(this.isStalled || this.isVetoed ? '0x01' : '0x00', { size: 64 });
       case 'portal': return pad(portal);
       case 'ended': return pad('0x00', { size: 64 });
       case 'remoteToken': return pad(token.onL1);

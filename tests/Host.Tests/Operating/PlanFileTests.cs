@@ -72,7 +72,7 @@ public sealed class PlanFileTests : IDisposable
         RollupPlan plan = site.Description.ToPlan().For(1);
         Assert.Empty(PublicGate.Check(plan, new(1, true, site.Archive, OwnKeys.None, false)));
         (ProverSet provers, ProverSet standby) = (plan.Safeguards.ProversWith(default), plan.Safeguards.Standby);
-        Assert.DoesNotContain(provers.Provers, provers.Needs);
+        Assert.DoesNotContain(Enumerable.Range(0, provers.Provers.Length), place => provers.IsBlocking([place]));
         Assert.Equal((1, 1), (standby.First.Length, standby.SecondThreshold));
         Assert.Empty(standby.Provers.Intersect(provers.Provers));
 

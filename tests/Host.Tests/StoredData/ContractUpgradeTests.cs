@@ -11,7 +11,7 @@ using Cloud.Testing;
 
 namespace Cloud.Host.Tests.StoredData;
 
-/// <summary>The rollup that release 19255904 has stored goes from contract version 3 to 4, in a real process.</summary>
+/// <summary>A stored rollup goes from contract version 3 or 4 to 5, in a real process.</summary>
 [Trait("Category", "EndToEnd")]
 [Trait("Time", "Driven")]
 public sealed partial class ContractUpgradeTests : IDisposable
@@ -23,10 +23,12 @@ public sealed partial class ContractUpgradeTests : IDisposable
 
     public void Dispose() => HostProcess.DeleteFolder(_folder);
 
-    [Fact]
-    public async Task A_node_under_load_takes_the_upgrade_up_by_itself_and_an_old_withdrawal_is_paid_once()
+    [Theory]
+    [InlineData("19255904")]
+    [InlineData("30d341c2")]
+    public async Task A_node_under_load_takes_the_upgrade_up_and_an_old_withdrawal_is_paid_once(string release)
     {
-        string stored = Path.Combine(Checkout.Root, "../shared/data/stored-19255904");
+        string stored = Path.Combine(Checkout.Root, $"../shared/data/stored-{release}");
         Assert.SkipUnless(Directory.Exists(stored), $"{stored} is not there");
         using CancellationTokenSource limit =
             CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
@@ -48,7 +50,7 @@ public sealed partial class ContractUpgradeTests : IDisposable
         await JsonAsync("govern", "execute", $"{scheduled.GetProperty("id")}");
         await node.SaidAsync("gateway:", token);
         RollupDeployment upgraded = RollupDeployment.Load(data)!;
-        Assert.Equal((4UL, LongerWindow), (upgraded.Version, upgraded.ProofWindow));
+        Assert.Equal((5UL, LongerWindow), (upgraded.Version, upgraded.ProofWindow));
         Assert.Equal(genesis, await File.ReadAllBytesAsync(Path.Combine(data, "genesis.json"), token));
         Assert.Single(Regex.Matches(node.Output + node.Errors, "should run cloud govern upgrade"));
 

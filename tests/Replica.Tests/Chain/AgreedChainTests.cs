@@ -62,6 +62,33 @@ public sealed class AgreedChainTests
         Assert.Equal((false, adopted == 3), (_d.Tips.IsRuledOut(First(2).Hash), _d.Tips.IsRuledOut(First(3).Hash)));
     }
 
+    [Theory]
+    [InlineData(VotingRules.Patience, 1UL)]
+    [InlineData(VotingRules.Patience + 1, 0UL)]
+    public void A_lock_after_a_gap_in_which_a_rival_may_be_locked_is_posted_but_shown_only_once_it_has_settled(
+        ulong slot, ulong shown)
+    {
+        ChainDriver d = new(new ChainOptions { Late = new LateInclusion(4, 100), SettleDepth = 2 });
+        ChainChunk first = d.Slot(slot, 1)[0];
+        d.Execute(first);
+        CheckpointHeader header = d.Close([first]);
+        d.Lock(header);
+        Assert.Equal((shown, first.Block), (d.Tips.Tips.Locked.Number, d.Tips.Committed));
+        Assert.Equal(header, Assert.Single(d.Tips.Unpublished).Checkpoint);
+
+        ChainChunk second = d.Slot(slot + 1, 1, first)[0];
+        d.Execute(second);
+        d.Lock(d.Close([second], header.Hash));
+        d.L1((slot + 2) * SlotSeconds, ChainDriver.Landed(1, header));
+        Assert.Equal(shown + 1, d.Tips.Tips.Locked.Number);
+        for (int depth = 1; depth <= 3; depth++)
+        {
+            d.L1(((slot + 2) * SlotSeconds) + depth);
+        }
+
+        Assert.Equal(second.Block, d.Tips.Tips.Locked);
+    }
+
     [Fact]
     public void Where_L1_takes_nothing_late_only_L1_commits()
     {

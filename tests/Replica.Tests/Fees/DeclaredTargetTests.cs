@@ -6,6 +6,7 @@ using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Replica.Node;
 using Cloud.Replica.Production;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Tests.Node;
@@ -53,6 +54,21 @@ public sealed class DeclaredTargetTests
         Assert.Equal((UInt256)15_937_500UL, latest.BaseFeePerGas);
         Assert.True(proposer.Node.View.Latest.State.TryGetAccount(FeeRules.VaultAddress, out Account vault));
         Assert.Equal((UInt256)(21_000UL * (15_000_000 + 15_937_500)), vault.Balance);
+    });
+
+    [Theory]
+    [InlineData(32 * Initial, false)]
+    [InlineData(33 * Initial, true)]
+    public void A_voter_refuses_a_target_far_above_its_own_floor(ulong floor, bool isRefused) => Run(async () =>
+    {
+        TestNode proposer = await OpenAsync(floor);
+        TestNode voter = await OpenAsync(Initial);
+        Array.ForEach([proposer, voter], static one => one.Node.Fees.Add(new L1Prices(0, 1)));
+        ChunkProposal chunk = await proposer.BuildAsync(1, 0);
+        Assert.Equal(ChunkVerdict.Valid, await VerdictAsync(voter, proposer.Node.View.Complete(chunk)));
+
+        OrderVerdict verdict = await ((IVotingReplica)voter.Node).CheckOrderAsync(1, chunk.Header.Block.ComputeHash());
+        Assert.Equal(isRefused, verdict is OrderVerdict.Overcharges);
     });
 
     [Fact]

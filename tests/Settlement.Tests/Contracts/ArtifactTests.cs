@@ -44,9 +44,9 @@ public sealed partial class ArtifactTests
         ];
         Assert.Equal(
             [
-                "announceClose", "callForCheckpoint", "close", "confirmProof", "deposit", "depositFrom",
-                "depositTransaction", "drop", "eject", "growRing", "initialize", "invalidate", "liftVeto", "liftVetoAt",
-                "limitSeats", "mend", "multicall", "overrule", "pause", "postBlobs", "propose", "proposeBatch",
+                "callForCheckpoint", "close", "confirmProof", "deposit", "depositFrom", "depositTransaction", "drop",
+                "eject", "growRing", "initialize", "invalidate", "judgeProof", "liftVeto", "liftVetoAt",
+                "limitSeats", "mend", "multicall", "pause", "postBlobs", "propose", "proposeBatch",
                 "proposeWith", "prune", "publishGenesis", "register", "releasePayouts", "removeAbsent", "requestExit",
                 "revokeProofs", "rollBack", "rollCall", "setAdmitted", "setCouncil", "setFork", "setGuardian",
                 "setSeats", "setStandby", "setTerm", "setUpEpoch", "setVerifier", "slash", "slashEquivocation",

@@ -90,7 +90,7 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
     [Fact]
     public async Task The_period_is_short_once_all_provers_have_signed_and_a_confirmation_never_extends_it()
     {
-        await StartAsync(proofs: 0);
+        await StartAsync(proofs: 0, hasSecondProvers: true);
         byte[] first = await ProveAsync(0);
         byte[] second = await ProveAsync(1);
         Assert.StartsWith(
@@ -106,9 +106,17 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
     }
 
     [Fact]
+    public async Task All_provers_of_one_implementation_earn_no_short_period()
+    {
+        await StartAsync(proofs: 0);
+        await ProveAsync(0, signers: 3);
+        Assert.Equal((await anvil.HeadAsync()).Timestamp + Period, (await ProofOfAsync(1)).PayableAt);
+    }
+
+    [Fact]
     public async Task A_proof_cannot_be_vetoed_once_a_later_one_has_paid()
     {
-        await StartAsync(proofs: 1);
+        await StartAsync(proofs: 1, hasSecondProvers: true);
         await ProveAsync(1, signers: 3);
         await WaitAsync(Short);
         await _rollup.SendAsync(Release(2));
@@ -144,13 +152,13 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
     {
         await StartAsync(proofs: 2);
         await SendAsync(ByName.Rollup("veto", 2), prover: 2);
-        ulong castAt = (await anvil.HeadAsync()).Timestamp;
+        ulong heldFrom = (await ProofOfAsync(2)).PayableAt;
 
         // Further proofs do not put the end off.
         await ProveAsync(3);
-        ulong closable = castAt + (2 * CloseDelay);
+        ulong closable = heldFrom + (2 * CloseDelay);
         await anvil.GoToAsync(closable - 1);
-        Assert.Equal($"ChainAlive(provenAt: {castAt}, closable: {closable})", await ErrorAsync(RollupAbi.Close));
+        Assert.Equal($"ChainAlive(provenAt: {heldFrom}, closable: {closable})", await ErrorAsync(RollupAbi.Close));
         Assert.Null(await Reader.FindEndAsync(Cancel));
         await anvil.GoToAsync(closable);
         await _rollup.CloseAsync();
@@ -170,7 +178,7 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
     {
         await StartAsync(proofs: 1);
         await SendAsync(ByName.Rollup("veto", 1), prover: 0);
-        await WaitAsync(2 * CloseDelay);
+        await WaitAsync(Period + (2 * CloseDelay));
         await _rollup.CloseAsync();
         Assert.Equal(0UL, await Reader.FindEndAsync(Cancel));
         Assert.Equal(_rollup.Records[0].Hash(), new Hash256((await _rollup.QueryAsync("provenHash", 0)).Span));
@@ -201,10 +209,12 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
 
     private static Bytes Release(ulong number) => ByName.Rollup("releasePayouts", number);
 
-    private async Task StartAsync(ulong proofs)
+    private async Task StartAsync(ulong proofs, bool hasSecondProvers = false)
     {
+        Address? grouped = hasSecondProvers ? await TestProvers.DeployGroupedAsync(anvil) : null;
         _rollup = await TestRollup.StartAsync(anvil, change: p => p with
         {
+            Verifier = grouped ?? p.Verifier,
             ChallengePeriod = Period,
             ShortChallengePeriod = Short,
             CloseDelay = CloseDelay,

@@ -117,6 +117,23 @@ public sealed class CommitteeContractTests(Anvil anvil)
     }
 
     [Fact]
+    public async Task At_the_floor_an_exit_needs_notice_and_a_slash_leaves_the_seat()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, change: p => p with { MinCommittee = 4 });
+        await rollup.ProposeInAsync(0);
+        await rollup.SendAsync(SkippedCommitContractTests.Slash(rollup, 5, 2));
+        Bytes exit = RollupAbi.RequestExit(Anvil.AddressOf(rollup.ValidatorKeys[0]));
+        await rollup.SendAsync(exit);
+        await anvil.WaitAsync(rollup.Parameters.GovernanceDelay - 1);
+        Assert.Equal("ExitNotDue", await rollup.ErrorOfAsync(exit));
+
+        // A notice that has lapsed is given anew.
+        await anvil.WaitAsync(rollup.Parameters.GovernanceDelay + 2);
+        await rollup.SendAsync(exit);
+        Assert.Equal(4UL, await rollup.NumberAsync("activeCount"));
+    }
+
+    [Fact]
     public async Task A_running_chain_outlasts_every_exit_but_the_last()
     {
         TestRollup rollup =
@@ -124,10 +141,11 @@ public sealed class CommitteeContractTests(Anvil anvil)
         await rollup.ProposeInAsync(0);
         await rollup.ProveTipAsync();
         List<int> sizes = [];
-        for (ulong epoch = 1; epoch <= 4; epoch++)
+        foreach (byte[] key in rollup.ValidatorKeys)
         {
-            await rollup.SendAsync(RollupAbi.RequestExit(Anvil.AddressOf(rollup.ValidatorKeys[(int)epoch - 1])));
-            sizes.Add(Drawn(await rollup.SetUpAtAsync(epoch * 4)).Sum(committee => committee.Members.Length));
+            await ExitAtFloorAsync(rollup, key);
+            ulong next = (await rollup.NumberAsync("currentEpoch")).U0 + 1;
+            sizes.Add(Drawn(await rollup.SetUpAtAsync(next * 4)).LastOrDefault()?.Members.Length ?? 0);
         }
 
         Assert.Equal([3, 2, 1, 0], sizes);
@@ -138,10 +156,10 @@ public sealed class CommitteeContractTests(Anvil anvil)
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, change: p => p with { MinCommittee = 4 });
         await rollup.ProposeInAsync(1);
-        await rollup.SendAsync(RollupAbi.RequestExit(Anvil.AddressOf(rollup.ValidatorKeys[0])));
-        await rollup.GoToSlotAsync(8);
+        await ExitAtFloorAsync(rollup, rollup.ValidatorKeys[0]);
+        await anvil.WaitAsync(4 * rollup.Parameters.SlotDuration);
         await rollup.SendAsync(RollupAbi.Prune);
-        Assert.Equal([3, 3], Drawn(await rollup.SetUpAsync()).Select(committee => committee.Members.Length));
+        Assert.Equal([3, 3, 3], Drawn(await rollup.SetUpAsync()).Select(committee => committee.Members.Length));
     }
 
     [Fact]
@@ -155,6 +173,13 @@ public sealed class CommitteeContractTests(Anvil anvil)
         Assert.Equal(4UL, await rollup.NumberAsync("validatorCount"));
         Assert.All(
             receipt.Logs.Select(RollupEvent.Read).OfType<RollupEvent.CommitteeDrawn>(), drawn => Assert.DoesNotContain(Anvil.AddressOf(late), drawn.Members));
+    }
+
+    private async Task ExitAtFloorAsync(TestRollup rollup, byte[] key)
+    {
+        await rollup.SendAsync(RollupAbi.RequestExit(Anvil.AddressOf(key)));
+        await anvil.WaitAsync(rollup.Parameters.GovernanceDelay);
+        await rollup.SendAsync(RollupAbi.RequestExit(Anvil.AddressOf(key)));
     }
 
     private static IEnumerable<RollupEvent.CommitteeDrawn> Drawn(L1Receipt receipt) =>

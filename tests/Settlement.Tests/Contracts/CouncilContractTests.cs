@@ -22,20 +22,21 @@ public sealed class CouncilContractTests(Anvil anvil)
     private static readonly Bytes Release = ByName.Rollup("unpause");
 
     private TestRollup _rollup = null!;
+    private TestProvers _standby = null!;
 
     [Fact]
-    public async Task Two_vetoes_block_the_owners_mend_and_the_council_ends_them()
+    public async Task Two_vetoes_block_the_owners_mend_and_the_council_and_the_standby_end_them()
     {
         await StartAsync();
         await _rollup.VetoAsync(0, 1);
         await _rollup.VetoAsync(1, 1);
         Bytes upgrade = Upgrade("upgradeCore", RollupPart.Core);
         Assert.Equal("UsersCannotLeave", await _rollup.GovernorErrorAsync(upgrade));
-        await _rollup.GovernAsync(Overrule(0));
-        Assert.Equal("AlreadyOverruled", await _rollup.GovernorErrorAsync(Overrule(1)));
         Bytes payout = ByName.Rollup("releasePayouts", 1);
         await _rollup.SendAsync(upgrade, key: CouncilKey);
-        await _rollup.SendAsync(Overrule(1), key: CouncilKey);
+        await SetVerifierAsync("other prover");
+        Assert.Equal("RootVetoed", await _rollup.ErrorOfAsync(payout));
+        await _rollup.SendAsync(_standby.Verdict(_rollup, 1, isTrue: true));
         Assert.Equal("InChallengePeriod", await _rollup.ErrorOfAsync(payout));
         await anvil.WaitAsync(Challenge);
         Assert.Null(await _rollup.ErrorOfAsync(payout));
@@ -49,7 +50,7 @@ public sealed class CouncilContractTests(Anvil anvil)
         await StartAsync();
         Bytes[] mends =
         [
-            Upgrade("upgradeCore", RollupPart.Core), Upgrade("upgradePortal", RollupPart.PortalCode), Overrule(0),
+            Upgrade("upgradeCore", RollupPart.Core), Upgrade("upgradePortal", RollupPart.PortalCode),
             ByName.Rollup("setVerifier", _rollup.Parameters.Verifier), ByName.Rollup("eject", Anvil.Rich),
             ByName.Rollup("growRing", _rollup.Parameters.RingSize), WithOne("setAdmitted"), WithOne("setSeats"),
         ];
@@ -71,7 +72,7 @@ public sealed class CouncilContractTests(Anvil anvil)
         }
 
         await ExpectAsync(mayAct: true);
-        await anvil.WaitAsync((isVetoed ? 2UL : 1) * _rollup.Parameters.CloseDelay);
+        await anvil.WaitAsync(Challenge + ((isVetoed ? 2UL : 1) * _rollup.Parameters.CloseDelay));
         await _rollup.CloseAsync();
         await ExpectAsync(mayAct: false);
 
@@ -124,24 +125,17 @@ public sealed class CouncilContractTests(Anvil anvil)
     }
 
     [Fact]
-    public async Task An_overruled_prover_gets_no_veto_back_by_a_new_verifier_that_keeps_it()
+    public async Task A_new_verifier_ends_an_upheld_veto_only_if_it_drops_that_prover()
     {
         await StartAsync();
         await _rollup.VetoAsync(0, 1);
-        await _rollup.SendAsync(Overrule(1), key: CouncilKey);
+        await _rollup.SendAsync(_standby.Verdict(_rollup, 1, isTrue: true));
+        await _rollup.ProposeInAsync(1);
+        await _rollup.ProveTipAsync();
         await SetVerifierAsync("prover");
-        Assert.Equal(Anvil.AddressOf(_rollup.ProverKeys[1]), await _rollup.AddressAsync("overruled"));
+        Assert.True(await _rollup.IsAsync("council", word: 1));
         await SetVerifierAsync("other prover");
-        Assert.False(await _rollup.IsAsync("overruled"));
-
-        // The veto of a prover that is gone stands, and only the council can lift it.
-        Assert.Equal("BadParameter", await _rollup.GovernorErrorAsync(Overrule(0)));
-        Assert.Equal("BadParameter", await _rollup.ErrorOfAsync(Overrule(1), Council));
-        await _rollup.SendAsync(Overrule(0), key: CouncilKey);
         Assert.False(await _rollup.IsAsync("council", word: 1));
-
-        async Task SetVerifierAsync(string name) => await _rollup.SendAsync(
-            ByName.Rollup("setVerifier", (await TestProvers.DeployAsync(anvil, name)).Verifier), key: CouncilKey);
     }
 
     [Fact]
@@ -153,9 +147,8 @@ public sealed class CouncilContractTests(Anvil anvil)
         ScheduledChange old = await owner.ScheduleAsync(back);
         ScheduledChange standby = await owner.ScheduleAsync(new GovernedChange.SetStandby(_rollup.Parameters.Verifier));
         await _rollup.VetoAsync(0, 1);
-        Address mended = (await TestProvers.DeployAsync(anvil, "other prover")).Verifier;
-        await _rollup.SendAsync(ByName.Rollup("setVerifier", mended), key: CouncilKey);
-        await _rollup.SendAsync(Overrule(0), key: CouncilKey);
+        await SetVerifierAsync("other prover");
+        await _rollup.SendAsync(_standby.Verdict(_rollup, 1, isTrue: true));
         await anvil.WaitAsync(1);
         L1Call again = await owner.PrepareAsync(back);
 
@@ -178,11 +171,12 @@ public sealed class CouncilContractTests(Anvil anvil)
 
         await _rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []));
         await anvil.WaitAsync(_rollup.Parameters.ProvingTime + 2_000);
-        Assert.Equal("OnlyGovernor", await _rollup.ErrorOfAsync(Overrule(0), Council));
-        Assert.Null(await _rollup.ErrorOfAsync(Overrule(0)));
+        Assert.Equal("OnlyGovernor", await _rollup.ErrorOfAsync(Upgrade("upgradeCore", RollupPart.Core), Council));
+        Assert.Null(await _rollup.ErrorOfAsync(Upgrade("upgradeCore", RollupPart.Core)));
     }
 
-    private Bytes Overrule(int prover) => ByName.Rollup("overrule", Anvil.AddressOf(_rollup.ProverKeys[prover]));
+    private async Task SetVerifierAsync(string name) => await _rollup.SendAsync(
+        ByName.Rollup("setVerifier", (await TestProvers.DeployAsync(anvil, name)).Verifier), key: CouncilKey);
 
     private Bytes Upgrade(string function, RollupPart code) =>
         RollupSteps.Call(function, new AbiTuple().Add(_rollup.Contracts.Addresses[code]).AddBytes([]));
@@ -191,8 +185,11 @@ public sealed class CouncilContractTests(Anvil anvil)
     private async Task StartAsync(Address? council = null)
     {
         await anvil.FundAsync(CouncilKey);
-        _rollup = await TestRollup.StartAsync(anvil, committee: 1, change: p => p with
+        _standby = await TestProvers.DeployAsync(anvil, "standby");
+        _rollup = await TestRollup.StartAsync(anvil, committee: 1, change: p => p.WithProofWindow(10) with
         {
+            Standby = _standby.Verifier,
+            StandbyDelay = 24_000,
             Council = council ?? Council,
             Guardian = Anvil.Rich,
             MaxPause = Pause,

@@ -22,7 +22,6 @@ public sealed class EvidenceTests(Anvil anvil)
     [
         Duty.Flashblock(7, 2, 5),
         Duty.ChunkProposal(7, 2),
-        Duty.CheckpointProposal(7),
         Duty.ChunkAttestation(7, Producer, 2, AttestationKind.Executed),
         Duty.ChunkAttestation(7, Producer, 2, AttestationKind.Locked),
         Duty.CheckpointAttestation(7, AttestationKind.Executed),
@@ -75,7 +74,7 @@ public sealed class EvidenceTests(Anvil anvil)
         Duty duty = Duty.ChunkProposal(7, 2);
         Duty[] others =
         [
-            Duty.ChunkProposal(8, 2), Duty.ChunkProposal(7, 3), Duty.CheckpointProposal(7), Duty.ChunkAttestation(7, Producer, 2, AttestationKind.Executed), Duty.Flashblock(7, 2, 0),
+            Duty.ChunkProposal(8, 2), Duty.ChunkProposal(7, 3), Duty.ChunkAttestation(7, Producer, 2, AttestationKind.Executed), Duty.Flashblock(7, 2, 0),
         ];
         foreach (Duty other in others)
         {
@@ -147,7 +146,7 @@ public sealed class EvidenceTests(Anvil anvil)
         List<UInt256> lost = [];
         for (ulong slot = 0; slot < 3; slot++)
         {
-            L1Receipt receipt = await rollup.SendAsync(Evidence(rollup, key, Duty.CheckpointProposal(slot)));
+            L1Receipt receipt = await rollup.SendAsync(Evidence(rollup, key, Duty.ChunkProposal(slot, 0)));
             lost.Add(Assert.Single(receipt.Logs.Select(RollupEvent.Read).OfType<RollupEvent.ValidatorSlashed>()).Amount);
         }
 
@@ -157,7 +156,7 @@ public sealed class EvidenceTests(Anvil anvil)
         ulong free = (await anvil.HeadAsync()).Timestamp + rollup.Parameters.ExitDelay;
         await anvil.GoToAsync(free);
         await rollup.SendAsync(RollupAbi.WithdrawStake(validator));
-        Assert.Equal("UnknownValidator", (await rollup.RevertAsync(Evidence(rollup, key, Duty.CheckpointProposal(9)))).Name);
+        Assert.Equal("UnknownValidator", (await rollup.RevertAsync(Evidence(rollup, key, Duty.ChunkProposal(9, 0)))).Name);
     }
 
     [Fact]
@@ -166,7 +165,7 @@ public sealed class EvidenceTests(Anvil anvil)
         TestRollup rollup = await TestRollup.StartAsync(anvil, change: p => p with { ChurnLimit = 1 });
         byte[] key = TestRollup.Key("early");
         await rollup.RegisterAsync(key);
-        await rollup.SendAsync(Evidence(rollup, key, Duty.CheckpointProposal(0)));
+        await rollup.SendAsync(Evidence(rollup, key, Duty.ChunkProposal(0, 0)));
         await rollup.SetUpAtAsync(4);
         Assert.Equal(5UL, await rollup.NumberAsync("validatorCount"));
         await rollup.SetUpAtAsync(8);
@@ -177,7 +176,7 @@ public sealed class EvidenceTests(Anvil anvil)
     public async Task The_contract_holds_every_wei_of_stake_that_is_not_paid_out()
     {
         TestRollup rollup = await TestRollup.DeployAsync(anvil);
-        await rollup.SendAsync(Evidence(rollup, rollup.ValidatorKeys[0], Duty.CheckpointProposal(0)));
+        await rollup.SendAsync(Evidence(rollup, rollup.ValidatorKeys[0], Duty.ChunkProposal(0, 0)));
         UInt256 stake = rollup.Parameters.Stake;
         UInt256 reward = stake * rollup.Parameters.EquivocationPenalty / 10_000UL / 10UL;
         await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []), 123UL);

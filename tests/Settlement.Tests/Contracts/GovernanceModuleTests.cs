@@ -29,7 +29,7 @@ public sealed class GovernanceModuleTests(Anvil anvil)
         await StartAsync();
         GovernedChange[] changes =
         [
-            Harmless, new GovernedChange.SetVerifier(Guardian), new GovernedChange.Overrule(Guardian),
+            Harmless, new GovernedChange.SetVerifier(Guardian),
             new GovernedChange.SetAdmitted(Guardian, true), new GovernedChange.SetGuardian(Anvil.Rich),
             new GovernedChange.SetFork(Fork(ulong.MaxValue)), new GovernedChange.UpgradeCore(Guardian, default),
             new GovernedChange.UpgradePortal(Guardian, default),
@@ -39,7 +39,8 @@ public sealed class GovernanceModuleTests(Anvil anvil)
             Assert.Equal("OnlyGovernor", await _owner.ErrorAsync(_owner.Calls.Encode(change)));
         }
 
-        Bytes again = _rollup.Parameters.ToAbi().EncodeCall(ContractArtifact.Rollup.Selector("initialize").Span);
+        Bytes again = _rollup.Contract.Encode(_rollup.Parameters)
+            .EncodeCall(ContractArtifact.Rollup.Selector("initialize").Span);
         Assert.Equal("AlreadyInitialized", (await _rollup.RevertAsync(again)).Name);
     }
 
@@ -123,7 +124,7 @@ public sealed class GovernanceModuleTests(Anvil anvil)
     }
 
     [Fact]
-    public async Task A_veto_holds_changes_back_until_users_had_time_to_leave_and_only_a_single_one_is_overruled()
+    public async Task A_veto_holds_changes_back_until_users_had_time_to_leave()
     {
         await StartAsync(p => p with { ChallengePeriod = 900 });
         await _rollup.SetUpAtAsync(0);
@@ -135,16 +136,13 @@ public sealed class GovernanceModuleTests(Anvil anvil)
             await _rollup.SendAsync(ByName.Rollup("veto", 1), key: await _owner.FundAsync(prover));
         }
 
-        ScheduledChange overrule = await _owner.ScheduleAsync(new GovernedChange.Overrule(Anvil.AddressOf(provers[0])));
         L1Call change = await _owner.PrepareAsync(Harmless);
         GovernanceDetails vetoed = await DetailsAsync();
         Assert.Equal(provers.Select(key => Anvil.AddressOf(key)), vetoed.Vetoes.Select(veto => veto.Verifier));
         Assert.Equal((1UL, false), (vetoed.Vetoes[0].Checkpoint, vetoed.UsersCanLeave));
         Assert.Equal("UsersCannotLeave", await _owner.ErrorAsync(change));
 
-        await _owner.SendAsync(_owner.Execution(overrule));
-        GovernedChange second = new GovernedChange.Overrule(Anvil.AddressOf(provers[1]));
-        Assert.Equal("AlreadyOverruled", await _owner.ErrorAsync(second));
+        await _rollup.SendAsync(ByName.Rollup("liftVeto"), key: provers[0]);
         Assert.Equal("UsersCannotLeave", await _owner.ErrorAsync(new GovernedChange.SetVerifier(vetoed.Verifier)));
         await _rollup.SendAsync(ByName.Rollup("liftVeto"), key: provers[1]);
         Assert.Empty((await DetailsAsync()).Vetoes);

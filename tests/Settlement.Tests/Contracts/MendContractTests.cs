@@ -24,9 +24,7 @@ public sealed class MendContractTests(Anvil anvil)
         await rollup.PostLockedAsync(rollup.Header(2));
         RollupTips tips = await rollup.TipsAsync();
 
-        // The locked blobs cannot take the place of the wrong ones, and the proof window is still open.
-        Assert.Equal("NotBetter", await rollup.ErrorOfAsync(Replace(2), sidecar: Sidecars.One));
-        Assert.Equal("CheckpointMismatch", await rollup.ErrorOfAsync(Replace(1), sidecar: Sidecars.One));
+        // The proof window is still open.
         Assert.Equal("NothingToPrune", await rollup.ErrorOfAsync(RollupAbi.Prune));
         Bytes mend = RepairCalls.Mend(1, []);
         byte[] stranger = await anvil.FundAsync(TestRollup.Key("stranger"));
@@ -37,16 +35,6 @@ public sealed class MendContractTests(Anvil anvil)
         Assert.Empty(mended.Ahead);
         Assert.Equal(tips, await rollup.TipsAsync());
         await rollup.ProveTipAsync();
-
-        Bytes Replace(int tip)
-        {
-            CheckpointLock locked = CheckpointLock.Of(rollup.Lock(header), rollup.CommitteeOf(1)) with
-            {
-                Replaced = new(header, rollup.Records[tip], rollup.Records[tip - 1]),
-            };
-            return rollup.ProposeWith(
-                header, Sidecars.One.VersionedHashes, rollup.ValidatorKeys[0], locked, parent: rollup.Records[0]);
-        }
     }
 
     [Fact]

@@ -45,7 +45,7 @@ public sealed class ModuleTests(Anvil anvil)
         string[] present = [.. Entries(Artifact(RollupPart.Rollup)).Select(Describe)];
         string[] released = [.. Entries(ReleasedContracts.Artifact("Rollup", 2)).Select(Describe)];
         Assert.Equal(
-            ["EpochMismatch", "NotPostedInTime", "NotWithheld", .. Changed],
+            ["EntryIsTrue", "EpochMismatch", "NotBetter", "NotPassedBy", "NotPostedInTime", "NotWithheld", .. Changed],
             released.Except(present).Select(entry => entry.Split(' ')[0]).Order(StringComparer.Ordinal));
     }
 
@@ -61,7 +61,7 @@ public sealed class ModuleTests(Anvil anvil)
             Bytes data = (byte[])[.. ContractArtifact.Rollup.Selector(function).Span, .. Zeros];
             string expected = function switch
             {
-                "VERSION" => $"0x{4:x64}",
+                "VERSION" => $"0x{RollupCalls.Version:x64}",
                 "portal" => Bytes.CopyOf(new AbiTuple().Add(present.Contracts.Addresses[RollupPart.Portal]).Encode())
                     .ToString(),
                 _ => await AnswerAsync(released.Address, data),
@@ -149,7 +149,8 @@ public sealed class ModuleTests(Anvil anvil)
         Assert.Equal(
             $"AlreadyCreated(rollup: {deployed.Address})",
             await ErrorAsync(ProxyOf(deployed.Contracts, parameters), RollupPart.RollupFactory));
-        Bytes again = parameters.ToAbi().EncodeCall(ContractArtifact.Rollup.Selector("initialize").Span);
+        Bytes again = deployed.Contract.Encode(parameters)
+            .EncodeCall(ContractArtifact.Rollup.Selector("initialize").Span);
         Assert.Equal("AlreadyInitialized()", (await deployed.RevertAsync(again)).ToString());
 
         RollupContracts waiting = await TestRollup.DeployPartsAsync(anvil, parameters, RollupPart.Core);

@@ -105,7 +105,7 @@ public sealed class PortalChallengeTests(Anvil anvil)
         TestPortal.State bad = await portal.ProveStateAsync(ulong.MaxValue - 1, inFlight);
         await portal.SendAsync(bad.Propose());
         await portal.AsVerifierAsync(ByName.Rollup("veto", bad.Number));
-        await portal.WaitAsync(2 * TestPortal.CloseDelay);
+        await portal.WaitAsync(TestPortal.Challenge + (2 * TestPortal.CloseDelay));
         await portal.Rollup.CloseAsync();
 
         await portal.SendAsync(good.Propose());

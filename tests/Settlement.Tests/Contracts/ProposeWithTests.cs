@@ -110,9 +110,10 @@ public sealed class ProposeWithTests(Anvil anvil, ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task The_locked_blobs_replace_other_blobs_of_the_proposer_once_and_never_themselves()
+    [Trait("Contract", "3")]
+    public async Task On_version_3_the_locked_blobs_replace_other_blobs_of_the_proposer_once_and_never_themselves()
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil);
+        TestRollup rollup = await TestRollup.StartAsync(anvil, version: 3);
         await rollup.GoToSlotAsync(1);
         CheckpointHeader header = rollup.Header(1);
         await rollup.ProposeAsync(header, Sidecars.Three);
@@ -165,29 +166,19 @@ public sealed class ProposeWithTests(Anvil anvil, ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Of_two_checkpoints_of_a_slot_the_larger_one_stays_where_it_is_locked()
+    public async Task No_lock_takes_the_place_of_a_checkpoint_that_is_posted()
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil);
         await rollup.GoToSlotAsync(1);
-        CheckpointHeader small = rollup.Header(1, chunks: 2);
-        CheckpointHeader large = rollup.Header(1, chunks: 3);
-        await rollup.SendAsync(rollup.ProposeData(small, Sidecars.One), sidecar: Sidecars.One);
-        CheckpointRecord tip = new(small.Hash, CheckpointRecord.HashOfBlobs(Sidecars.One.VersionedHashes.AsSpan()), 1, 0);
-        L1Receipt receipt = await rollup.SendAsync(Replace(large, small, tip), sidecar: Sidecars.Three);
-        CheckpointRecord record = new(large.Hash, CheckpointRecord.HashOfBlobs(Sidecars.Three.VersionedHashes.AsSpan()), 1, 0);
-        Assert.Equal(
-            [new RollupEvent.CheckpointInvalidated(1, small.Hash, 3, default), new RollupEvent.CheckpointProposed(1, record)], receipt.Logs.Select(RollupEvent.Read));
-        Assert.Equal("NotBetter(number: 1)", (await rollup.RevertAsync(Replace(small, large, record), sidecar: Sidecars.Three)).ToString());
-        Assert.Equal("CheckpointMismatch(number: 1)", (await rollup.RevertAsync(Replace(large, small, tip), sidecar: Sidecars.Three)).ToString());
-
-        Bytes Replace(CheckpointHeader header, CheckpointHeader former, CheckpointRecord formerRecord) => rollup.ProposeWith(
-            header,
-            Sidecars.Three.VersionedHashes,
-            TestRollup.Key("stranger"),
-            CheckpointLock.Of(rollup.Lock(header, blobs: Sidecars.Three), rollup.CommitteeOf(1)) with
-            {
-                Replaced = new ReplacedCheckpoint(former, formerRecord, rollup.Tip),
-            });
+        (CheckpointHeader posted, CheckpointHeader rival) = (rollup.Header(1, chunks: 2), rollup.Header(1, chunks: 3));
+        await rollup.ProposeAsync(posted, Sidecars.One);
+        CheckpointLock locked = CheckpointLock.Of(rollup.Lock(rival), rollup.CommitteeOf(1)) with
+        {
+            Replaced = new ReplacedCheckpoint(posted, rollup.Tip, rollup.Records[0]),
+        };
+        Bytes call = rollup.ProposeWith(
+            rival, Sidecars.One.VersionedHashes, TestRollup.Key("stranger"), locked, parent: rollup.Records[0]);
+        Assert.Equal("SlotNotAfterTip", await rollup.ErrorOfAsync(call, sidecar: Sidecars.One));
     }
 
     [Fact]

@@ -51,15 +51,16 @@ public sealed class RevocationTests(Anvil anvil)
     }
 
     [Fact]
-    public async Task It_needs_a_veto_as_old_as_the_close_delay_and_comes_before_the_close()
+    public async Task Without_a_standby_it_needs_a_proof_that_is_held_for_the_close_delay_and_comes_before_the_close()
     {
         TestPortal portal = await TestPortal.StartAsync(anvil);
         (TestPortal.State good, TestRollup rollup) = (await portal.ProveStateAsync(10), portal.Rollup);
         TestPortal.State bad = await portal.ProveStateAsync(20);
         Bytes revoke = RollupAbi.RevokeProofs(good.Record.ToAbi());
         Assert.Equal("NothingToRevoke", await rollup.ErrorOfAsync(revoke));
+        ulong due = (await anvil.HeadAsync()).Timestamp + TestPortal.Challenge + TestPortal.CloseDelay;
         await portal.AsVerifierAsync(ByName.Rollup("veto", bad.Number));
-        await portal.WaitAsync(TestPortal.CloseDelay - 1);
+        await anvil.GoToAsync(due - 1);
         Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(revoke));
 
         await portal.WaitAsync(1);
@@ -82,7 +83,7 @@ public sealed class RevocationTests(Anvil anvil)
         good = provesOne ? await portal.ProveStateAsync(11) : good;
         await VetoAsync(portal, await portal.ProveStateAsync(30));
 
-        Assert.Null(await portal.Rollup.ErrorOfAsync(RollupAbi.AnnounceClose));
+        Assert.Null(await portal.Rollup.ErrorOfAsync(RollupAbi.Close));
         Assert.Equal(
             "NoSecondRevocation", await portal.Rollup.ErrorOfAsync(RollupAbi.RevokeProofs(good.Record.ToAbi())));
         await portal.WaitAsync(1);
@@ -117,7 +118,7 @@ public sealed class RevocationTests(Anvil anvil)
         await portal.AsVerifierAsync(ByName.Rollup("veto", bad.Number));
         Assert.Null(await TryAsync(good));
 
-        await portal.WaitAsync(TestPortal.CloseDelay);
+        await portal.WaitAsync(TestPortal.Challenge + TestPortal.CloseDelay);
         Assert.Contains("CheckpointMismatch", await TryAsync(bad), StringComparison.Ordinal);
         await portal.RevokeAsync(good.Number);
         await VetoAsync(portal, await portal.ProveStateAsync(30));
@@ -127,7 +128,7 @@ public sealed class RevocationTests(Anvil anvil)
         {
             Keeper keeper = new(sender, portal.Rollup.Address, RollupClock.Of(portal.Rollup.Parameters));
             WatcherView view = new(RollupState.Genesis(default), [await anvil.HeadAsync()], 0);
-            return (await keeper.RevokeAsync(last.Record, view, TestContext.Current.CancellationToken))
+            return (await keeper.RevokeAsync(_ => last.Record, view, TestContext.Current.CancellationToken))
                 ?.Outcome.Describe();
         }
     }
@@ -165,6 +166,6 @@ public sealed class RevocationTests(Anvil anvil)
     private static async Task VetoAsync(TestPortal portal, TestPortal.State state)
     {
         await portal.AsVerifierAsync(ByName.Rollup("veto", state.Number));
-        await portal.WaitAsync(TestPortal.CloseDelay);
+        await portal.WaitAsync(TestPortal.Challenge + TestPortal.CloseDelay);
     }
 }

@@ -66,7 +66,7 @@ public sealed class SkippedCommitContractTests(Anvil anvil)
         Assert.Null(await rollup.ErrorOfAsync(Slash(rollup, 7, 0)));
     }
 
-    private static Bytes Slash(
+    internal static Bytes Slash(
         TestRollup rollup, ulong slot, uint index, uint from = 2, SkipKind skip = SkipKind.Bonded,
         AttestationKind kind = AttestationKind.Commit, byte[]? committer = null)
     {

@@ -1,7 +1,5 @@
 using Cloud.Harness;
-using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
-using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
@@ -14,6 +12,9 @@ namespace Cloud.Settlement.Tests.Contracts;
 public sealed class StallTests(Anvil anvil)
 {
     private const ulong Day = 24 * 3600;
+
+    // So long that a period has few blocks, which anvil makes slowly.
+    private const uint L1BlockTime = 500;
 
     [Theory]
     [InlineData(20 * Day, 2 * Day)]
@@ -50,73 +51,35 @@ public sealed class StallTests(Anvil anvil)
     }
 
     [Fact]
-    public async Task The_chain_is_not_closed_while_an_overruled_proof_can_be_challenged()
-    {
-        TestRollup rollup =
-            await TestRollup.StartAsync(anvil, committee: 1, change: p => p with { ChallengePeriod = Day });
-        await rollup.ProposeInAsync(0);
-        await rollup.ProveTipAsync();
-        await rollup.VetoAsync(2, 1);
-        await anvil.WaitAsync(2 * rollup.Parameters.CloseDelay);
-        Assert.Null(await rollup.ErrorOfAsync(RollupAbi.AnnounceClose));
-
-        await rollup.GovernAsync(ByName.Rollup("overrule", Anvil.AddressOf(rollup.ProverKeys[2])));
-        await anvil.WaitAsync(Day - 100);
-        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupAbi.Close));
-        await anvil.WaitAsync(100);
-        Assert.Null(await rollup.ErrorOfAsync(RollupAbi.AnnounceClose));
-    }
-
-    [Fact]
     public async Task A_chain_can_prove_after_a_long_halt_of_L1_before_a_stranger_ends_it()
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1);
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1, change: CountingBlocks);
         await rollup.ProposeInAsync(0);
         await rollup.ProveTipAsync();
-        await anvil.WaitAsync(rollup.Parameters.CloseDelay);
-        Assert.Equal("NotAnnounced", await rollup.ErrorOfAsync(RollupAbi.Close));
-        await rollup.SendAsync(RollupAbi.AnnounceClose);
-        await rollup.SetUpAsync();
-        await rollup.ProposeInAsync((ulong)await rollup.NumberAsync("currentSlot") + 1);
-        Assert.Equal("NoticeRunning", await rollup.ErrorOfAsync(RollupAbi.Close));
-        await rollup.ProveTipAsync();
-        await anvil.WaitAsync(2 * rollup.Parameters.ProvingTime);
+        await anvil.WaitAsync(2 * rollup.Parameters.CloseDelay);
         Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupAbi.Close));
 
-        // The old announcement does not serve the next time.
-        await anvil.WaitAsync(rollup.Parameters.CloseDelay);
-        Assert.Equal("NotAnnounced", await rollup.ErrorOfAsync(RollupAbi.Close));
-    }
-
-    [Fact]
-    public async Task The_notice_of_the_end_does_not_pass_while_L1_makes_no_blocks()
-    {
-        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1);
-        await anvil.GoToAsync(rollup.Parameters.GenesisTime + rollup.Parameters.CloseDelay);
-        await rollup.SendAsync(RollupAbi.AnnounceClose);
-        await anvil.WaitAsync(rollup.Parameters.CloseDelay);
-        Assert.Equal("NoticeRunning", await rollup.ErrorOfAsync(RollupAbi.Close));
-        await anvil.AskAsync("anvil_mine", rollup.Parameters.ProvingTime / 12, 0);
+        // Seven of eight blocks are enough, and the wait has made one.
+        ulong blocks = rollup.Parameters.CloseDelay * 7 / 8 / L1BlockTime;
+        await anvil.AskAsync("anvil_mine", blocks - 2, 0);
+        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupAbi.Close));
+        await anvil.AskAsync("anvil_mine", 1, 0);
         Assert.Null(await rollup.ErrorOfAsync(RollupAbi.Close));
     }
 
     [Fact]
-    public async Task Nobody_announces_the_end_early_or_puts_it_off_by_announcing_it_again()
+    public async Task A_halt_of_L1_does_not_use_up_a_challenge_period()
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1);
-        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupAbi.AnnounceClose));
-        await anvil.GoToAsync(rollup.Parameters.GenesisTime + rollup.Parameters.CloseDelay);
-        L1Log announced = (await rollup.SendAsync(RollupAbi.AnnounceClose)).LogOf("CloseAnnounced");
-        ulong closable = (await anvil.HeadAsync()).Timestamp + (2 * rollup.Parameters.ProvingTime);
-        Assert.Equal(closable, new AbiReader(announced.Data.Span).UInt64());
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1, change: CountingBlocks);
+        await rollup.ProposeInAsync(0);
+        await rollup.ProveTipAsync();
+        await anvil.WaitAsync(Day);
+        Bytes payout = ByName.Rollup("releasePayouts", 1);
+        Assert.Equal("InChallengePeriod", await rollup.ErrorOfAsync(payout));
+        Assert.Null(await rollup.ErrorOfAsync(ByName.Rollup("veto", 1), Anvil.AddressOf(rollup.ProverKeys[2])));
 
-        await anvil.AskAsync("anvil_mine", rollup.Parameters.ProvingTime / 12, 0);
-        await anvil.GoToAsync(closable - 1);
-        Assert.Equal("AlreadyAnnounced", await rollup.ErrorOfAsync(RollupAbi.AnnounceClose));
-        Assert.Equal("NoticeRunning", await rollup.ErrorOfAsync(RollupAbi.Close));
-        await anvil.GoToAsync(closable);
-        await rollup.SendAsync(RollupAbi.Close);
-        Assert.Equal("ChainClosed", await rollup.ErrorOfAsync(RollupAbi.AnnounceClose));
+        await anvil.AskAsync("anvil_mine", rollup.Parameters.ChallengePeriod / L1BlockTime, 0);
+        Assert.Null(await rollup.ErrorOfAsync(payout));
     }
 
     [Theory]
@@ -135,6 +98,9 @@ public sealed class StallTests(Anvil anvil)
         await anvil.WaitAsync(Math.Max(period, rollup.Parameters.ProvingTime) - 100);
         Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupAbi.Close));
         await anvil.WaitAsync(100);
-        Assert.Null(await rollup.ErrorOfAsync(RollupAbi.AnnounceClose));
+        Assert.Null(await rollup.ErrorOfAsync(RollupAbi.Close));
     }
+
+    private static RollupParameters CountingBlocks(RollupParameters p) =>
+        p with { L1BlockTime = L1BlockTime, ChallengePeriod = 8_000, CloseDelay = 40_000 };
 }

@@ -39,18 +39,6 @@ public sealed class TakeOverTests(Anvil anvil)
     }
 
     [Fact]
-    public async Task The_standby_proves_at_once_when_the_end_of_the_chain_is_announced()
-    {
-        await StartAsync();
-        await anvil.GoToAsync(_rollup.Parameters.GenesisTime + CloseDelay);
-        await _rollup.SendAsync(RollupAbi.AnnounceClose);
-        await _rollup.SetUpAsync();
-        await _rollup.ProposeInAsync((ulong)await _rollup.NumberAsync("currentSlot") + 1);
-        await _rollup.SendAsync(await _standby.ProofAsync(_rollup));
-        Assert.Equal("ChainAlive", await _rollup.ErrorOfAsync(RollupAbi.Close));
-    }
-
-    [Fact]
     public async Task The_standby_is_due_when_a_checkpoint_has_waited_and_never_on_a_chain_at_rest()
     {
         await StartAsync();

@@ -15,6 +15,7 @@ using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Tests.Contracts;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo.Rollups;
 using Cloud.Testing.L1;
@@ -35,7 +36,7 @@ public sealed class AmsterdamTests
         .. Named(
             ContractArtifact.Rollup, "register", "requestExit", "withdrawStake", "setUpEpoch", "warmRing", "deposit",
             "depositTransaction", "propose", "proposeWith", "postBlobs", "multicall", "invalidate", "submitProof",
-            "proposeBatch", "prune", "announceClose", "close", "slashEquivocation", "slash", "callForCheckpoint",
+            "proposeBatch", "prune", "close", "slashEquivocation", "slash", "callForCheckpoint",
             "slashWithholding"),
         .. Named(
             ContractArtifact.Portal, "proposeOutput", "proveWithdrawalTransaction", "finalizeWithdrawalTransaction",
@@ -263,14 +264,7 @@ public sealed class AmsterdamTests
         Duty duty = Duty.Flashblock(1, 2, 3);
         await rollup.SendAsync(RollupCalls.SlashEquivocation(EquivocationPosition.Of(duty), Message(1), Message(2)));
 
-        // The chain has skipped slot 0.
-        Statement vote = new(Duty.CheckpointAttestation(0, AttestationKind.Locked), proven.PayloadHash);
-        await rollup.SendAsync(SlashingCalls.SlashFalseEntry(
-            0,
-            vote.PayloadHash,
-            CompactSignature.From(Sign(vote)),
-            new SignedEntry(1, 0, Sign(SignedEntry.StatementOf(1, 0))),
-            new ProvenGap(0, rollup.Records[0], rollup.Records[1])));
+        await rollup.SendAsync(SkippedCommitContractTests.Slash(rollup, 5, 2));
 
         await rollup.GoToSlotAsync(6);
         CheckpointHeader withheld = rollup.Header(5, inHash: chains.Header.InHash);

@@ -10,13 +10,10 @@ public sealed class PublicGateTests
     private static readonly (Address Owner, Address Payer, Address Prover) Key = (At(20), At(21), At(22));
     private static readonly Deployer Node = new(1, true, "s3://blobs", new(Key.Prover, [Key.Payer]), false);
 
-    private static readonly RollupSafeguards Spares =
-        new() { Provers = [At(1), At(2)], Threshold = 1, SecondProvers = [At(3), At(4)], SecondThreshold = 1 };
-
     private static readonly RollupSafeguards Standby =
         new() { SecondProvers = [At(3)], StandbyProvers = [At(5)], StandbySecondProvers = [At(6)] };
 
-    private static readonly RollupPlan Safe = new() { ChainId = 424_242, Owner = Key.Owner, Safeguards = Spares };
+    private static readonly RollupPlan Safe = new() { ChainId = 424_242, Owner = Key.Owner, Safeguards = Standby };
 
     [Fact]
     public void The_accounts_and_the_archive_of_a_rehearsal_are_refused_on_a_real_network()
@@ -36,32 +33,31 @@ public sealed class PublicGateTests
         Deployer bare = new(1, false, null, OwnKeys.None, false);
         Assert.Empty(PublicGate.Check(new(), bare with { L1ChainId = 31_337 }));
         Assert.Equal(
-            ["chain-id", "password", "archive", "owner", "second-provers", "spare-provers"],
+            ["chain-id", "password", "archive", "owner", "second-provers", "standby"],
             PublicGate.Check(new(), bare).Select(static point => point.Name));
     }
 
     [Fact]
-    public void A_spare_in_each_group_or_a_standby_is_enough()
+    public void Spare_provers_do_not_replace_a_standby()
     {
-        Assert.Empty(Open(Spares));
+        RollupSafeguards spares =
+            new() { Provers = [At(1), At(2)], Threshold = 1, SecondProvers = [At(3), At(4)], SecondThreshold = 1 };
+        Assert.Equal(["standby"], Open(spares));
         Assert.Empty(Open(Standby));
-        Assert.Empty(Open(Spares with { Provers = [Key.Prover, At(2)] }));
     }
 
     [Fact]
-    public void A_key_that_every_proof_needs_is_an_open_point()
+    public void A_standby_that_shares_a_key_with_the_provers_is_refused()
     {
-        Assert.Equal(["spare-provers"], Open(Spares with { Threshold = null }));
-        Assert.Equal(["spare-provers"], Open(Spares with { SecondThreshold = 2 }));
-        Assert.Equal(["spare-provers"], Open(Standby with { StandbySecondProvers = [At(3)] }));
-        Assert.Equal(["spare-provers"], Open(Standby with { StandbyProvers = [Key.Prover] }));
+        RollupPlan shared = Safe.For(1) with { Safeguards = Standby with { StandbySecondProvers = [At(3)] } };
+        Assert.Contains($"shares the key {At(3)}", string.Concat(shared.Check()), StringComparison.Ordinal);
     }
 
     [Fact]
     public void The_node_and_the_payer_have_no_other_role()
     {
-        Assert.Equal(["own-provers"], Open(Spares with { Provers = [At(1), Key.Payer] }));
-        Assert.Equal(["own-provers"], Open(Spares with { SecondProvers = [At(3), Key.Prover] }));
+        Assert.Equal(["own-provers"], Open(Standby with { Provers = [At(1), Key.Payer] }));
+        Assert.Equal(["own-provers"], Open(Standby with { SecondProvers = [At(3), Key.Prover] }));
         Assert.Equal(["own-provers"], Open(Standby with { StandbySecondProvers = [Key.Payer] }));
         Assert.Equal("owner", Assert.Single(PublicGate.Check(Safe with { Owner = Key.Payer }, Node)).Name);
         Assert.Equal("owner", Assert.Single(PublicGate.Check(Safe with { Owner = Key.Prover }, Node)).Name);
@@ -70,15 +66,19 @@ public sealed class PublicGateTests
     [Fact]
     public void Options_that_give_one_party_the_chain_are_open_points()
     {
-        Assert.Equal(["open-registration"], Open(Spares with { OpenRegistration = true }));
-        Assert.Equal(["council"], Open(Spares with { IsRenounced = true }));
-        Assert.Empty(Open(Spares with { IsRenounced = true, Council = At(7) }));
+        Assert.Equal(["open-registration"], Open(Standby with { OpenRegistration = true }));
+        Assert.Equal(["council"], Open(Standby with { IsRenounced = true }));
+        Assert.Empty(Open(Standby with { IsRenounced = true, Council = At(7) }));
         Assert.Equal(["owner-proves"], Open(Standby with { StandbyProvers = [Key.Owner] }));
 
-        RollupPlan hasty = Safe.For(1) with { CloseDelay = TimeSpan.FromDays(10) };
+        RollupPlan hasty = Safe.For(1) with { CloseDelay = TimeSpan.FromDays(17) };
         Assert.Equal("close-delay", Assert.Single(PublicGate.Check(hasty, Node)).Name);
         Assert.Empty(PublicGate.Check(hasty with { Safeguards = hasty.Safeguards with { Council = At(7) } }, Node));
     }
+
+    [Fact]
+    public void A_floor_below_half_of_the_committee_is_an_open_point() =>
+        Assert.Equal(["min-committee"], Open(Standby with { MinCommittee = 1 }));
 
     private static Address At(int number) => Anvil.AddressOf(TestRollup.Key($"party {number}"));
 

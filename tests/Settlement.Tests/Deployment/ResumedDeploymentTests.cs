@@ -173,7 +173,7 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
         GovernanceReader reader = new(_anvil.Client, saved.Genesis.Rollup);
         GovernanceState state = (await reader.ReadAsync(Cancel))!;
         ProverSet standby = (await reader.ReadDetailsAsync(state.Block, Cancel)).StandbyProvers!;
-        Assert.Equal((4UL, council, Anvil.Rich), (saved.Version, state.Council, standby.Provers.Single()));
+        Assert.Equal((5UL, council, Anvil.Rich), (saved.Version, state.Council, standby.Provers.Single()));
     }
 
     [Fact]

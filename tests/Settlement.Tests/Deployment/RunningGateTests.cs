@@ -39,6 +39,22 @@ public sealed class RunningGateTests(Anvil anvil)
     }
 
     [Fact]
+    public async Task The_notice_of_an_exit_at_the_floor_is_an_open_point()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, change: p => p with { MinCommittee = 4 });
+        await rollup.ProposeInAsync(0);
+        Assert.Null(await FindAsync(rollup, "exit-notice"));
+        await rollup.SendAsync(ByName.Rollup("requestExit", Anvil.AddressOf(rollup.ValidatorKeys[2])));
+        Assert.NotNull(await FindAsync(rollup, "exit-notice"));
+    }
+
+    [Fact]
+    [Trait("Contract", "4")]
+    public async Task Version_4_is_an_open_point_that_names_the_upgrade() => Assert.Equal(
+        "cloud govern upgrade",
+        (await FindAsync(await TestRollup.StartAsync(anvil, 4, version: 4), "contracts"))?.Command);
+
+    [Fact]
     [Trait("Contract", "3")]
     public async Task Version_3_needs_its_upgrade_before_second_provers()
     {

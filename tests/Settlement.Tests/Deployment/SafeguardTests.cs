@@ -38,7 +38,7 @@ public sealed class SafeguardTests
         ["smallest committee is 5"] = new() { MinCommittee = 5 },
         ["stake must be above 0"] = new() { Stake = UInt256.Zero },
         ["absence window"] = new() { AbsenceWindow = TimeSpan.FromMilliseconds(200) },
-        ["no prover of its own"] = new() { Provers = [First, Second], StandbyProvers = [Second, First] },
+        ["shares the key"] = new() { Provers = [First, Second], StandbyProvers = [Second] },
         ["standby's threshold is 2"] = new() { StandbyProvers = [First], StandbyThreshold = 2 },
         ["shorter than the proof window"] = new() { StandbyProvers = [First], StandbyDelay = TimeSpan.FromDays(7) },
         ["need --standby-provers"] = new() { StandbyDelay = TimeSpan.FromDays(3) },
@@ -77,7 +77,7 @@ public sealed class SafeguardTests
     {
         RollupParameters p = ParametersOf(new RollupPlan { WithdrawalDelay = TimeSpan.FromSeconds(10) }.For(31_337));
         Assert.Equal(
-            (30UL, 10UL, 30UL, 383UL), (p.ChallengePeriod, p.ShortChallengePeriod, p.MaxPause, p.GovernanceDelay));
+            (10UL, 10UL, 30UL, 363UL), (p.ChallengePeriod, p.ShortChallengePeriod, p.MaxPause, p.GovernanceDelay));
     }
 
     [Fact]

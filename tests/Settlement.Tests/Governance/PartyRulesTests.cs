@@ -20,22 +20,26 @@ public sealed class PartyRulesTests
             StandbyProvers = isSwapped ? named : standby,
         };
 
-        Assert.Empty(RisksOf(named));
-        Assert.Contains($"one prover key ({At(4)})", Assert.Single(RisksOf(standby)), StringComparison.Ordinal);
+        Assert.Empty(RisksOf(At(9), named));
+        string risk = Assert.Single(RisksOf(isSwapped ? At(8) : At(7), standby));
+        Assert.Contains("no standby", risk, StringComparison.Ordinal);
 
-        string[] RisksOf(ProverSet next) =>
-            PartyRules.Check(new GovernedChange.SetVerifier(At(9), next), state, details, isPublic: true).Risks;
+        string[] RisksOf(Address at, ProverSet next) =>
+            PartyRules.Check(new GovernedChange.SetVerifier(at, next), state, details, isPublic: true).Risks;
     }
 
     [Fact]
     public void On_a_public_L1_a_change_that_opens_a_point_of_the_gate_is_refused()
     {
         GovernanceState state = new() { Calls = null!, Owner = At(7) };
-        GovernanceDetails details = new(null!, At(8), ProverSet.Of([At(1), At(2)], 1, [At(3), At(4)], 1), [], true);
+        GovernanceDetails details = new(null!, At(8), ProverSet.Of([At(1), At(2)], 1, [At(3), At(4)], 1), [], true)
+        {
+            StandbyProvers = ProverSet.Of([At(5)], 1, [At(6)], 1),
+        };
         (GovernedChange, string)[] changes =
         [
             (new GovernedChange.SetVerifier(At(9), new([At(1), At(2)], 1)), "preconf-prover"),
-            (new GovernedChange.SetVerifier(At(9), ProverSet.Of([At(1)], 1, [At(3), At(4)], 1)), "its loss"),
+            (new GovernedChange.SetStandby(default), "no standby"),
             (new GovernedChange.SetOwner(default), "neither an owner nor a council"),
         ];
         foreach ((GovernedChange change, string fault) in changes)

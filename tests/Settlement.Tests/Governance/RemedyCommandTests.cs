@@ -45,12 +45,13 @@ public sealed class RemedyCommandTests(Anvil anvil) : IClassFixture<Anvil>
         await council.JsonAsync($"council eject {Validator}");
         await council.RefusedAsync("council upgrade --chain-id 4242 --proof-window 30", "needs a larger ring");
         await council.JsonAsync("council upgrade --chain-id 4242 --proof-window 13");
-        await council.JsonAsync($"council provers --prover {Other}");
+        await council.RefusedAsync($"council overrule {Anvil.AddressOf(vetoing)}", "standby");
         GovernanceState state = await _governing.StateAsync();
         Assert.Equal((true, true, 13U), (state.IsPaused, state.CouncilMayAct, state.ProofWindow));
         Assert.Equal(UInt256.One, await _rollup.NumberAsync("activeCount"));
 
-        await council.JsonAsync($"council overrule {Anvil.AddressOf(vetoing)}");
+        await council.JsonAsync($"council provers --prover {Other}");
+        await _rollup.SendAsync(RollupAbi.LiftVeto, key: vetoing);
         await council.JsonAsync("council unpause");
         JsonElement shown = await council.JsonAsync("show");
         Assert.Equal(

@@ -3,6 +3,7 @@ using Cloud.Deployment.Folders;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Provisioning;
 using Cloud.Deployment.Upgrades;
+using Cloud.Harness;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
@@ -11,7 +12,7 @@ using Cloud.Silo.Rollups;
 
 namespace Cloud.Settlement.Tests.Governance;
 
-/// <summary><c>cloud govern upgrade</c> on a rollup of version 3.</summary>
+/// <summary><c>cloud govern upgrade</c> on a rollup of version 3 or 4.</summary>
 [Collection(OwnAnvilCollection.Name)]
 [Trait("Category", "EndToEnd")]
 [Trait("Contract", "3")]
@@ -69,7 +70,7 @@ public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
 
         JsonElement shown = await _owner.JsonAsync("show");
         Assert.Equal(
-            ("4", "8", $"{Council}", $"{Standby}"),
+            ("5", "8", $"{Council}", $"{Standby}"),
             ($"{shown.GetProperty("version")}", $"{shown.GetProperty("proofWindow")}",
                 $"{shown.GetProperty("council")}", $"{shown.GetProperty("standbyProvers")[0]}"));
         await PostAsync(22, provenBy: Address.Parse($"{shown.GetProperty("verifier")}"));
@@ -121,7 +122,7 @@ public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
         }
 
         RollupDeployment upgraded = (await FindAsync())!;
-        Assert.Equal(4UL, upgraded.Version);
+        Assert.Equal(5UL, upgraded.Version);
 
         // An endpoint that shows a shorter window than the process has is not believed.
         known = upgraded with { ProofWindow = upgraded.ProofWindow + 1 };
@@ -155,7 +156,7 @@ public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
         await _owner.RefusedAsync("upgrade --chain-id 7", "not the chain id");
         await _owner.RefusedAsync($"{Upgrade} --council {Owner}", "is the owner");
         await _owner.RefusedAsync($"{Upgrade} --council {prover}", "is a prover");
-        await _owner.RefusedAsync($"{Upgrade} --proof-window 8 --standby-provers {prover}", "no prover of its own");
+        await _owner.RefusedAsync($"{Upgrade} --proof-window 8 --standby-provers {prover}", "shares the key");
         await _owner.RefusedAsync($"{Upgrade} --standby-provers {Standby}", "standby delay is");
         await _owner.RefusedAsync($"schedule eject {Standby}", "version 3 have no");
         await _owner.RefusedAsync("council pause", "version 3 have no council");
@@ -169,12 +170,36 @@ public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
         await _owner.RefusedAsync(Upgrade, "waits for its first 2 validators");
     }
 
-    private async Task StartAsync(uint committee = 1)
+    [Fact]
+    [Trait("Contract", "4")]
+    public async Task Version_4_is_upgraded_only_after_a_veto_is_overruled()
+    {
+        await StartAsync(version: 4);
+        await PostAsync(0, provenBy: _rollup.Parameters.Verifier);
+        await _rollup.VetoAsync(2, 1);
+        await _owner.RefusedAsync($"{Upgrade} --calldata", "no upgrade runs under a veto");
+
+        await _owner.JsonAsync($"schedule overrule {Anvil.AddressOf(_rollup.ProverKeys[2])}");
+        await ExecuteAsync();
+        await _owner.JsonAsync(Upgrade);
+        await ExecuteAsync();
+        Assert.Equal("5", $"{(await _owner.JsonAsync("show")).GetProperty("version")}");
+        Assert.Null(await _rollup.ErrorOfAsync(ByName.Rollup("releasePayouts", 1)));
+
+        async Task ExecuteAsync()
+        {
+            ScheduledChange change = (await _governing.StateAsync()).Scheduled.Single();
+            await anvil.GoToAsync(change.ReadyAt + 1);
+            await _governing.SendAsync(_governing.Execution(change));
+        }
+    }
+
+    private async Task StartAsync(uint committee = 1, int version = 3)
     {
         _rollup = await TestRollup.DeployAsync(
             anvil, committee, validators: 1,
-            change: p => p with { Owner = Owner, MaxPause = 0, MinCommittee = committee },
-            version: 3);
+            change: p => p with { Owner = Owner, MaxPause = 0, MinCommittee = committee, ChallengePeriod = 900 },
+            version);
         _governing = await Governing.OfAsync(_rollup);
         _owner = new GovernTerminal(_rollup, await _governing.FundAsync(OwnerKey));
     }

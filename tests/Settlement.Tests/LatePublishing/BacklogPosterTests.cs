@@ -106,9 +106,10 @@ public sealed class BacklogPosterTests
     }
 
     [Fact]
+    [Trait("Contract", "3")]
     public async Task A_replacement_does_not_wait_for_a_child_that_has_its_nonce()
     {
-        await using BacklogScene scene = await BacklogScene.StartAsync();
+        await using BacklogScene scene = await BacklogScene.StartAsync(version: 3);
         LockedCheckpoint right = scene.Lock(scene.Build(1));
         await scene.GoToSlotAsync(1);
         await scene.AsStrangerAsync(_ => scene.Rollup.ProposeAsync(right.Header, Sidecars.One));

@@ -174,9 +174,10 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
     }
 
     [Fact]
+    [Trait("Contract", "3")]
     public async Task The_locked_blobs_replace_a_proposers_wrong_ones_without_a_validators_signature()
     {
-        await StartAsync(committee: 4);
+        await StartAsync(version: 3, committee: 4);
         CheckpointData data = await LockAsync(1, default);
         await _rollup.ProposeAsync(data.Header, Sidecars.With(_rollup.Attest(data.Header)));
         CheckpointRepairer repairer = Repairer(Poster("stranger"));
@@ -188,9 +189,10 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
     [Theory]
     [InlineData(1UL)]
     [InlineData(2UL)]
+    [Trait("Contract", "3")]
     public async Task The_repairer_puts_a_lock_of_its_slot_or_a_later_one_in_the_place_of_a_prefix(ulong slot)
     {
-        await StartAsync(committee: 4);
+        await StartAsync(version: 3, committee: 4);
         await _rollup.GoToSlotAsync(1);
         CheckpointHeader prefix = _rollup.Header(1, chunks: 1);
         await _rollup.ProposeAsync(prefix, Sidecars.With(_rollup.AttestPrefix(prefix)));

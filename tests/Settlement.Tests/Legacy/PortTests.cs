@@ -18,6 +18,7 @@ public sealed class PortTests
     [InlineData(2, true, false, true)]
     [InlineData(3, true, true, true)]
     [InlineData(4, true, true, false)]
+    [InlineData(5, true, true, false)]
     public void The_committee_gets_three_values(ulong version, bool postsLate, bool namesBlobs, bool awaitsParent)
     {
         IRollupContract contract = ContractVersions.Of(version);
@@ -31,11 +32,15 @@ public sealed class PortTests
     [InlineData(2, 1)]
     [InlineData(3, 5)]
     [InlineData(4, 6)]
+    [InlineData(5, 7)]
     public void Each_version_keeps_the_parts_of_the_one_before(ulong version, int parts)
     {
         IRollupContract it = ContractVersions.Of(version);
         bool[] has =
-            [it.HasPortal, it.CommitsToGenesis, it.HasVetoes, it.IsGoverned, it.HasTokenClaims, it.HasRemedies];
+        [
+            it.HasPortal, it.CommitsToGenesis, it.HasVetoes, it.IsGoverned, it.HasTokenClaims, it.HasRemedies,
+            it.JudgesVetoes,
+        ];
         Assert.Equal(has.Select((_, index) => index < parts), has);
     }
 
@@ -59,6 +64,7 @@ public sealed class PortTests
     [Theory]
     [InlineData(2, "*Bridge*.2.json", Traits = ["Contract", "2"])]
     [InlineData(3, "*.3.json", Traits = ["Contract", "3"])]
+    [InlineData(4, "*.4.json", Traits = ["Contract", "4"])]
     public void A_version_has_the_code_that_was_released(int version, string pattern)
     {
         string[] names =

@@ -88,7 +88,7 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
             scene.HandToProcess(2);
         }
 
-        await scene.WaitAsync(CloseDelay);
+        await scene.WaitAsync(Period + CloseDelay);
         scene.Chain.Reset(good);
         ulong slot = await scene.Rollup.RevokeAsync(kept: 1);
         await scene.PostAsync(scene.Build(slot));
@@ -112,7 +112,7 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
         await scene.PostAsync(scene.Build(1));
         await scene.ProveBlindlyAsync();
         await scene.Rollup.VetoAsync(1, 2);
-        await scene.WaitAsync(CloseDelay);
+        await scene.WaitAsync(Period + CloseDelay);
         await anvil.AskAsync("anvil_mine", 70);
         Assert.Equal(0, (await RunAsync(2, scene.ArgumentsOf(2, until: 2))).Code);
 

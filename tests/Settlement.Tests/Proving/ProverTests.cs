@@ -16,9 +16,10 @@ namespace Cloud.Settlement.Tests.Proving;
 public sealed class ProverTests(Anvil anvil) : IClassFixture<Anvil>
 {
     [Fact]
+    [Trait("Contract", "4")]
     public async Task Two_of_three_prove_and_the_third_shortens_the_period_when_it_comes_and_none_pays_twice()
     {
-        using ProvingScene scene = await StartAsync(anvil);
+        using ProvingScene scene = await StartAsync(anvil, version: 4);
         await scene.PostEpochAsync();
         ulong[] before = await NoncesAsync(scene);
         (Prover first, Prover second) = (scene.Open(0), scene.Open(1));

@@ -16,6 +16,9 @@ namespace Cloud.Settlement.Tests.Proving;
 [Trait("Category", "EndToEnd")]
 public sealed class StandbyTests(Anvil anvil) : IClassFixture<Anvil>
 {
+    private static readonly ProverAction[] VetoAndRefutation =
+        [ProverAction.Veto, ProverAction.Verdict, ProverAction.Judgement];
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -73,7 +76,7 @@ public sealed class StandbyTests(Anvil anvil) : IClassFixture<Anvil>
             AttestedVerifierAbi.Approve(new Hash256((await scene.Rollup.QueryAsync("proofStatement", 1)).Span));
         await anvil.SendAsync(TestRollup.Key("prover 3"), scene.Rollup.Parameters.Standby, approval);
         await scene.Rollup.SendAsync(scene.Rollup.SubmitProof(1, scene.Rollup.Tip, null, []));
-        Assert.Equal([ProverAction.Veto], Mined(await StepAsync(former)));
+        Assert.Equal(VetoAndRefutation, Mined(await StepAsync(former)));
         Assert.DoesNotContain(AddressOf(0), former.Terms.Provers);
         Assert.Equal(AddressOf(0), Assert.Single(await scene.Reader.ReadVetoesAsync(Cancel)).Prover);
     }
@@ -91,7 +94,7 @@ public sealed class StandbyTests(Anvil anvil) : IClassFixture<Anvil>
 
         await anvil.GoToAsync(DueAt(scene));
         await scene.Rollup.SendAsync(scene.Rollup.SubmitProof(1, scene.Rollup.Tip, null, []));
-        Assert.Equal([ProverAction.Veto], Mined(await StepAsync(former)));
+        Assert.Equal(VetoAndRefutation, Mined(await StepAsync(former)));
     }
 
     [Fact]
@@ -117,16 +120,48 @@ public sealed class StandbyTests(Anvil anvil) : IClassFixture<Anvil>
         Assert.True(await scene.IsBlockedAsync(1, scene.Rollup.Parameters.Standby));
     }
 
+    [Fact]
+    public async Task The_standby_upholds_a_true_proof_against_a_lone_veto_and_then_sends_nothing()
+    {
+        using ProvingScene scene = await StartWithAsync(provers: [0, 1], threshold: 2, standby: [3, 4]);
+        await scene.PostEpochAsync();
+        await scene.ProveBlindlyAsync();
+        await scene.Rollup.VetoAsync(0, 1);
+        (Prover first, Prover second) = (scene.Open(3), scene.Open(4));
+        Assert.Equal([ProverAction.Verdict], Mined(await StepAsync(first)));
+        Assert.True((await scene.ProofOfAsync(1)).IsVetoed);
+        Assert.Equal([ProverAction.Verdict, ProverAction.Judgement], Mined(await StepAsync(second)));
+        Assert.False((await scene.ProofOfAsync(1)).IsVetoed);
+        Assert.Empty((await StepAsync(first)).Sent);
+
+        // The veto stays and holds the next proof, which the other prover still signs.
+        await scene.PostEpochAsync(1);
+        Assert.Equal([ProverAction.Approval], Mined(await StepAsync(scene.Open(1))));
+    }
+
+    [Fact]
+    public async Task The_standby_refutes_a_false_proof_which_is_then_revoked_at_once()
+    {
+        using ProvingScene scene = await StartWithAsync(provers: [0, 1], threshold: 1, standby: [3]);
+        await scene.PostAsync(WithRoot(scene.Build(0), Keccak256.Hash([1])));
+        await scene.ProveBlindlyAsync();
+        await scene.Rollup.VetoAsync(0, 1);
+        Assert.Equal([ProverAction.Verdict, ProverAction.Judgement], Mined(await StepAsync(scene.Open(3))));
+        await scene.Rollup.SendAsync(RollupAbi.RevokeProofs(scene.Rollup.Records[0].ToAbi()));
+        Assert.Equal(0UL, (await scene.Rollup.TipsAsync()).ProvenNumber);
+    }
+
     [Theory]
     [InlineData(3, Traits = ["Contract", "3"])]
-    [InlineData(4)]
+    [InlineData(4, Traits = ["Contract", "4"])]
+    [InlineData(5)]
     public async Task Running_provers_go_on_when_an_upgrade_or_the_owner_changes_the_verifier_in_an_epoch(int version)
     {
         using ProvingScene scene = await StartAsync(anvil, version);
         TestRollup rollup = scene.Rollup;
         Address verifier = await DeployVerifierAsync(anvil, threshold: 2, 0, 1, 2);
         List<Func<Task>> changes = [await Governed.PrepareAsync(rollup, ByName.Rollup("setVerifier", verifier))];
-        if (version == 3)
+        if (version != TestRollup.Newest)
         {
             changes.Insert(0, await Governed.PrepareAsync(rollup, await DeployUpgradeAsync(rollup)));
         }
@@ -146,7 +181,7 @@ public sealed class StandbyTests(Anvil anvil) : IClassFixture<Anvil>
         // A signature for the former verifier neither counts, nor keeps the new one out of the folder.
         Assert.Equal(1, (await StepAsync(second)).Shares);
         Assert.IsType<SenderOutcome.Mined>((await StepAsync(first)).Submitted);
-        Assert.Equal((verifier, 4UL), (first.Terms.Verifier, first.Terms.Contract.Version));
+        Assert.Equal((verifier, RollupCalls.Version), (first.Terms.Verifier, first.Terms.Contract.Version));
         Assert.Equal([ProverAction.Confirmation], Mined(await StepAsync(scene.Open(2, sharesFolder: true))));
 
         await scene.PostAsync(WithRoot(scene.Build((epoch + 1) * EpochSlots), Keccak256.Hash([1])));

@@ -379,7 +379,7 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
         string sent = (await anvil.AskAsync("eth_getBlockByNumber", "latest", true))
             .GetProperty("transactions")[0].GetProperty("input").GetString()!;
 
-        await scene.WaitAsync(CloseDelay);
+        await scene.WaitAsync(Period + CloseDelay);
         await scene.Rollup.ProposeInAsync(await scene.Rollup.RevokeAsync(kept: 0) + 1);
         await scene.ProveBlindlyAsync();
         Bytes late = Bytes.CopyOf(Convert.FromHexString(sent[2..]));

@@ -250,7 +250,6 @@ public sealed class EveryCheckpointTests : IAsyncLifetime
         await _anvil.AskAsync("anvil_setBalance", $"{TestChain.Rich.First()}", "0x56bc75e2d63100000");
         await _anvil.AskAsync("anvil_setBalance", $"{_deployment.Portal}", "0xffffffffffffffffffffffff");
         await _scene.WaitAsync(2 * ProvingScene.CloseDelay);
-        await Rollup.GiveNoticeAsync();
         string[] l1 = ["--l1", $"{_anvil.Address}", "--beacon", $"{_beacon.Address}"];
         using JsonDocument claimed =
             JsonDocument.Parse(await CloudAsync(["claim", "--json", "--data", folder, .. l1, .. more]));

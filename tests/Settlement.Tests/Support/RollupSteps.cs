@@ -75,20 +75,14 @@ internal static class RollupSteps
     /// <summary>Ends a chain whose end is due, after the notice that its version needs.</summary>
     public static async Task CloseAsync(this TestRollup rollup)
     {
-        if (await rollup.ErrorOfAsync(RollupAbi.Close) == "NotAnnounced")
+        if (rollup.Contract.CloseNotice is { IsEmpty: false } notice)
         {
-            await rollup.GiveNoticeAsync();
+            await rollup.SendAsync(notice);
+            await rollup.Anvil.AskAsync("anvil_mine", rollup.Parameters.ProvingTime / 12, 0);
+            await rollup.Anvil.WaitAsync(2 * rollup.Parameters.ProvingTime);
         }
 
         await rollup.SendAsync(RollupAbi.Close);
-    }
-
-    /// <summary>Announces the end of the chain, and lets the time and the blocks of its notice pass.</summary>
-    public static async Task GiveNoticeAsync(this TestRollup rollup)
-    {
-        await rollup.SendAsync(RollupAbi.AnnounceClose);
-        await rollup.Anvil.AskAsync("anvil_mine", rollup.Parameters.ProvingTime / 12, 0);
-        await rollup.Anvil.WaitAsync(2 * rollup.Parameters.ProvingTime);
     }
 
     /// <summary>Executes a change as soon as it is ready.</summary>

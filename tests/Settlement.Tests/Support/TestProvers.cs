@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.L1.Abi;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Crypto;
@@ -32,6 +33,10 @@ internal sealed class TestProvers(Anvil anvil, Address verifier, byte[][] keys)
         return new TestProvers(anvil, receipt.ContractAddress!.Value, keys);
     }
 
+    /// <summary>The usual three provers, of whom the last two run the second implementation.</summary>
+    public static async Task<Address> DeployGroupedAsync(Anvil anvil) =>
+        (await DeployAsync(anvil, "prover", second: (2, 1))).Verifier;
+
     /// <summary>The signatures of the first so many provers.</summary>
     public byte[] Sign(Hash256 statement, int signers) => SignAt(statement, Enumerable.Range(0, signers));
 
@@ -48,6 +53,14 @@ internal sealed class TestProvers(Anvil anvil, Address verifier, byte[][] keys)
     {
         Hash256 statement = new((await rollup.QueryAsync("proofStatement", rollup.TipNumber)).Span);
         return rollup.SubmitProof(rollup.TipNumber, rollup.Tip, null, Sign(statement, signers));
+    }
+
+    /// <summary>The calldata of their verdict, as a rollup's standby, on the proof that ends with a checkpoint.</summary>
+    public Bytes Verdict(TestRollup rollup, ulong number, bool isTrue, int signers = 2)
+    {
+        Hash256 statement = DropStatement.HashOf(
+            isTrue ? "uphold"u8 : "refute"u8, Anvil.ChainId, rollup.Address, number, rollup.Records[(int)number]);
+        return RollupAbi.JudgeProof(number, isTrue, Sign(statement, signers));
     }
 
     /// <summary>The provers at some places approve the drop of a checkpoint.</summary>

@@ -83,7 +83,8 @@ public sealed class RevocationReadingTests(Anvil anvil) : IClassFixture<Anvil>
     [Fact]
     public async Task A_snapshot_is_beyond_a_veto_once_all_proofs_up_to_it_pay_whatever_the_clock_of_its_writer()
     {
-        using ProvingScene scene = await ProvingScene.StartAsync(anvil);
+        Address grouped = await TestProvers.DeployGroupedAsync(anvil);
+        using ProvingScene scene = await ProvingScene.StartAsync(anvil, change: p => p with { Verifier = grouped });
         TestRollup rollup = scene.Rollup;
         SnapshotManifest[] all = [];
         for (ulong number = 1; number <= 3; number++)

@@ -74,7 +74,7 @@ public sealed class WrongBodyScenarios
     [InlineData(SimulatedTransport.Local, false)]
     [InlineData(SimulatedTransport.Local, true)]
     [InlineData(SimulatedTransport.Peers, true)]
-    public void If_the_data_is_lost_a_rival_replaces_the_tip_and_drops_what_is_buried(
+    public void If_the_data_is_lost_a_rivals_lock_drops_the_checkpoint(
         SimulatedTransport transport, bool isBuried) => PipelineTest.Run(
         async pipeline =>
         {
@@ -83,7 +83,7 @@ public sealed class WrongBodyScenarios
             await pipeline.SettleAsync();
 
             Assert.Equal([new(Number, wrong.Hash)], pipeline.Removed());
-            Assert.Equal((0, isBuried ? 1 : 0), (pipeline.Chain.Mends, pipeline.Chain.Drops));
+            Assert.Equal((0, 1), (pipeline.Chain.Mends, pipeline.Chain.Drops));
             CheckpointHeader rival = pipeline.Chain.Proven.ElementAt((int)Number - 1);
             Assert.Equal((wrong.Parent, true), (rival.Parent, rival.Slot > wrong.Slot));
         },

@@ -12,7 +12,7 @@ public sealed class SeededRunTests
     private static readonly PipelineSetup Setup = new();
 
     [Theory]
-    [InlineData(4, 1, 78)]
+    [InlineData(5, 1, 78)]
     [InlineData(3, 79, 84, Traits = ["Contract", "3"])]
     [InlineData(2, 85, 96, Traits = ["Contract", "2"])]
     [InlineData(1, 97, 100, Traits = ["Contract", "1"])]

@@ -407,7 +407,6 @@ public sealed partial class SimulatedL1
             return Execution.NotYet;
         }
 
-        // Rollup.sol, _replace.
         if (pending.IsLocked && FindRival(contract, header, pending.NamesBlobs) is { } rival
             && rival.Number > contract.Proven && rival.Header.Slot <= header.Slot
             && (rival.Header != header || rival.Verdict != AttestationVerdict.Valid))
@@ -523,10 +522,10 @@ public sealed partial class SimulatedL1
         header.Parent == (contract.Landed.IsEmpty ? _genesis : contract.Landed[^1].Header.Hash)
         && contract.Inbox.CountAt(header.InHash) is not null;
 
-    /// <summary>The tip, if it came without a lock in a slot that one skips.</summary>
-    private static RollupChange.CheckpointLanded? FindRival(
+    /// <summary>The tip of an older contract, if it came without a lock in a slot that one skips.</summary>
+    private RollupChange.CheckpointLanded? FindRival(
         Contract contract, CheckpointHeader locked, bool namesBlobs) =>
-        contract.Landed is [.., var tip] && tip.Header.Parent == locked.Parent
+        !_options.Contract.HasRemedies && contract.Landed is [.., var tip] && tip.Header.Parent == locked.Parent
         && namesBlobs && tip.Header.Slot < locked.Slot && !contract.Late.Contains(tip.Header.Hash)
             ? tip
             : null;

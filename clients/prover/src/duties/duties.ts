@@ -13,6 +13,7 @@ import type { Store } from '../state/store.js';
 import { Hold } from './hold.js';
 import { objects, vetoes, type Clock } from './policy.js';
 import { Seat } from './seat.js';
+import { verdictCalls } from './verdicts.js';
 
 export type Role = 'prover' | 'standby' | 'former prover' | 'observer';
 
@@ -26,14 +27,16 @@ export class Duties {
   balance: bigint | undefined;
   private readonly seats = new Map<Hex, Seat | undefined>();
   private readonly hold: Hold;
+  private unchecked: number;
   private reviewed = '';
   private balanceRound = -1;
 
-  /** @param unchecked The checkpoint of the snapshot that the state began with, or 0. */
+  /** @param origin The checkpoint of the snapshot that the state began with, or 0. */
   constructor(
     private readonly l1: Endpoints, private readonly genesis: Genesis, readonly sender: Sender,
-    private unchecked: number, store: Store,
+    private readonly origin: number, store: Store,
   ) {
+    this.unchecked = origin;
     this.hold = new Hold(l1, store, genesis.rollup, sender.address);
   }
 
@@ -57,7 +60,8 @@ export class Duties {
   }
 
   /** The most urgent first. */
-  private async *dueCalls(view: View, { stop, endorsable }: Progress): AsyncGenerator<Call> {
+  private async *dueCalls(view: View, progress: Progress): AsyncGenerator<Call> {
+    const { stop, endorsable } = progress;
     const { terms, ledger } = view;
     const [own, spare] = [await this.seatIn(terms.verifier, view), await this.seatIn(terms.standby, view)];
     const role = own ? 'prover' : !spare ? 'observer' : terms.isTakenOver ? 'former prover' : 'standby';
@@ -65,6 +69,9 @@ export class Duties {
     this.role = role;
     const isProven = stop && stop.entry.number <= ledger.proven;
     if (isProven && (role === 'prover' || role === 'former prover')) yield* this.vetoes(view, stop);
+    if (spare && await this.trustsSnapshot(view)) {
+      yield* await verdictCalls(this.l1, spare, view, progress, this.origin);
+    }
     const isStandbyDue = spare && (await this.rollupAt(view).read('standby'))[1];
     for (const seat of [own, isStandbyDue ? spare : undefined]) {
       if (!seat) continue;

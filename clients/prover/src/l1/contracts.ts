@@ -33,6 +33,8 @@ export const abi = new Interface([
   'function revocations() view returns ((uint40, uint64, uint64)[])',
   'function vetoAt(uint256, bytes32)',
   'function liftVetoAt(bytes32)',
+  'function ended() view returns (bool, uint256)',
+  'function judgeProof(uint256, bool, bytes)',
   'function confirmProof(uint256, bytes)',
   'function proposeWith(bytes32, bytes32, bytes32, bytes, bytes[],'
     + ' (address[], uint256, bytes, bytes, (bytes32, bytes32, uint64, uint64)[]))',
@@ -40,6 +42,8 @@ export const abi = new Interface([
   'event StatementApproved(bytes32 indexed statement, address indexed prover)',
   'function allProvers() view returns (address[])',
   'function approvals(bytes32) view returns (uint256)',
+  'function verify(bytes32, bytes) view returns (bool)',
+  'function isBlocking(bytes32, bytes) view returns (bool)',
   'function isUnanimous(bytes32, bytes) view returns (bool)',
   'function approve(bytes32)',
 ]);
@@ -59,7 +63,10 @@ interface Views {
   proofOf: [from: bigint, proof: [to: bigint, payableAt: bigint, entry: Hex, statement: Hex], isVetoed: boolean];
   vetoes: [provers: Hex[], numbers: bigint[], times: bigint[]];
   revocations: [[kept: bigint, block: bigint, time: bigint][]];
+  ended: [isEnded: boolean, lastUnheld: bigint];
   allProvers: [Hex[]];
+  verify: [boolean];
+  isBlocking: [boolean];
   approvals: [bigint];
   isUnanimous: [boolean];
 }

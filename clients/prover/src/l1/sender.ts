@@ -6,7 +6,7 @@ import { info } from '../base/log.js';
 import { isKnown, type Endpoints, type L1Block } from './endpoints.js';
 
 export interface Call {
-  kind: 'endorsement' | 'confirmation' | 'objection' | 'veto' | 'lift' | 'cancel';
+  kind: 'endorsement' | 'confirmation' | 'objection' | 'veto' | 'lift' | 'verdict' | 'judgement' | 'cancel';
   /** For the log, such as "checkpoints 1 to 4". */
   subject: string;
   to: Hex;
@@ -53,7 +53,7 @@ function nextBid(baseFee: bigint, marketTip: bigint, ceiling: bigint, last?: Bid
  * nothing is stored, and a restart or a reorganisation needs no rule.
  */
 export class Sender {
-  readonly sent = { endorsement: 0, confirmation: 0, objection: 0, veto: 0, lift: 0, cancel: 0 };
+  readonly sent = { endorsement: 0, confirmation: 0, objection: 0, veto: 0, lift: 0, verdict: 0, judgement: 0, cancel: 0 };
   readonly address: Hex;
   private pending: Pending | undefined;
 

@@ -40,8 +40,14 @@ export function proofStatements({ l1ChainId, rollup }: Domain, chain: readonly P
   ]));
 }
 
+/** What provers approve to say something about a checkpoint. `last` is that one, or the last one of its batch. */
+export function statementOn(
+  { l1ChainId, rollup }: Domain, kind: 'drop' | 'uphold' | 'refute', number: number, last: Posted,
+): Hex {
+  return hashOf(...[hashOf(Buffer.from(kind)), l1ChainId, rollup, number, entryOf(last)].map(word));
+}
+
 /** @param posting One checkpoint, or those of a batch. */
-export function dropStatement({ l1ChainId, rollup }: Domain, posting: readonly Posted[]): Hex {
-  const values = [hashOf(Buffer.from('drop')), l1ChainId, rollup, posting[0]!.number, entryOf(posting.at(-1)!)];
-  return hashOf(...values.map(word));
+export function dropStatement(domain: Domain, posting: readonly Posted[]): Hex {
+  return statementOn(domain, 'drop', posting[0]!.number, posting.at(-1)!);
 }

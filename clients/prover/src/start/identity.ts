@@ -59,7 +59,8 @@ async function requireVersion(l1: Endpoints, rollup: Contract): Promise<void> {
     throw isRevert(error) ? new Fatal(none) : error;
   });
   const remedy = version < 4n ? 'Use cloud prove, or upgrade the contracts.' : 'Upgrade preconf-prover.';
-  insist(version === 4n, `The rollup has contract version ${version}, and this prover needs version 4. ${remedy}`);
+  insist(version === 4n || version === 5n,
+    `The rollup has contract version ${version}, and this prover needs version 4 or 5. ${remedy}`);
 }
 
 async function publishedFile(l1: Endpoints, address: Hex, block: number): Promise<Uint8Array> {
