@@ -35,7 +35,7 @@ These options apply only to a new rollup. An existing data folder keeps its valu
   --committee N      committee size, 1 to 128 (default: 4)
   --profile NAME     continuous, pipelined or sequential (default: continuous)
   --slot TIME        duration of a slot (default: 12s; six L1 blocks with --l1)
-  --chunk TIME       duration of a chunk, an L2 block (default: 2s; 6s with --l1)
+  --chunk TIME       duration of a chunk, an L2 block (default: 1s)
   --l1-block TIME    L1's block time (default: 2s; 12s with --l1)
   --proof-window N   epochs in which an epoch can be proven; a stake unlocks about that long after its exit
                      (default: as cloud deploy; years on the plain local L1)

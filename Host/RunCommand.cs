@@ -82,7 +82,7 @@ internal sealed class RunCommand : RootCommand
     private readonly Option<int?> _committee = new("--committee") { Description = "Members of the committee of a new rollup, 1 to 128 (default: 4)", CustomParser = result => OptionValues.Number(result, PlanRanges.Committee) };
     private readonly Option<TimingProfile?> _profile = new("--profile") { Description = "Timing of a new rollup: continuous, pipelined or sequential (default: continuous)", CustomParser = OptionValues.Profile };
     private readonly Option<TimeSpan?> _slot = new("--slot") { Description = "Slot duration of a new rollup (default: 12s; six L1 blocks with --l1)", CustomParser = OptionValues.Duration };
-    private readonly Option<TimeSpan?> _chunk = new("--chunk") { Description = "Duration of a chunk (an L2 block) of a new rollup (default: 2s; 6s with --l1)", CustomParser = OptionValues.Duration };
+    private readonly Option<TimeSpan?> _chunk = new("--chunk") { Description = "Duration of a chunk (an L2 block) of a new rollup (default: 1s; up to 6s under a gas target below 6)", CustomParser = OptionValues.Duration };
     private readonly Option<TimeSpan?> _l1Block = new("--l1-block") { Description = "L1's block time (default: 2s; 12s with --l1)", CustomParser = OptionValues.Duration };
     private readonly Option<int?> _proofWindow = new("--proof-window")
     {

@@ -122,12 +122,12 @@ internal sealed record RunOptions
         {
             RollupPlan plan = L1 is null ? DevNetL1.PlanWith(DevNetL1.Plan, L1Habits) : RollupPlan.On(L1Block ?? RollupPlan.EthereumSlot);
             plan = ProofWindow is { } epochs ? plan with { ProofWindow = (uint)epochs } : plan;
+            plan = Chunk is { } chunk ? plan with { Chunk = chunk } : plan;
             return (SecondProver ? LocalSecondProver.AddTo(plan) : plan) with
             {
                 Profile = Profile ?? plan.Profile,
                 L1Slot = L1Block ?? plan.L1Slot,
                 Slot = Slot ?? plan.Slot,
-                Chunk = Chunk ?? plan.Chunk,
                 CommitteeSize = Committee ?? plan.CommitteeSize,
                 Ingest = Ingest ?? plan.Ingest,
                 BatchInterval = BatchInterval,

@@ -77,10 +77,11 @@ public sealed record PreconfCloudOptions
     /// <summary>Told of each step of the start; null for nobody.</summary>
     public Action<string>? Progress { get; init; }
 
-    /// <summary>Short epochs, for tests: a transaction is on L1 after twenty seconds or so, and proven within a minute. Shorter slots would be missed on a busy machine.</summary>
+    /// <summary>Short epochs, for tests: a transaction is on L1 after twenty seconds or so, and proven within a minute. Shorter slots or chunks would be missed on a busy machine.</summary>
     public static RollupPlan Quick { get; } = new()
     {
         L1Slot = TimeSpan.FromSeconds(1),
+        Chunk = TimeSpan.FromSeconds(2),
         EpochSlots = 2,
         ProofWindow = LocalProofWindow,
         WithdrawalDelay = TimeSpan.FromSeconds(10),

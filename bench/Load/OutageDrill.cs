@@ -69,6 +69,7 @@ internal sealed class OutageDrill(DrillChain chain, OutageFault fault, Cancellat
             Plan = new RollupPlan
             {
                 Slot = Slot,
+                Chunk = TimeSpan.FromSeconds(2),
                 L1Slot = TimeSpan.FromSeconds(1),
                 MaxBacklog = (duration + (Slot * 10)) ?? (Slot * ShortBound),
                 ProofWindow = PreconfCloudOptions.LocalProofWindow,

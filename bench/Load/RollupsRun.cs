@@ -129,6 +129,7 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
         RollupPlan plan = RollupPlan.On(L1Block) with
         {
             ChainId = FirstChainId + (ulong)number,
+            Chunk = TimeSpan.FromSeconds(6),
             CommitteeSize = options.Validators,
             Accounts = [.. Crowd.Append(User).Select(user => new GenesisAccount(user.Address, Funds))],
         };

@@ -30,7 +30,7 @@ public sealed class ChainDefinitionTests
             chain["rpcUrls"]!.ToJsonString());
         Assert.Equal($"{Predeploys.Multicall3.Address}", (string?)chain["contracts"]!["multicall3"]!["address"]);
         Assert.Equal($"{portal}", (string?)chain["contracts"]!["portal"]!["1"]!["address"]);
-        Assert.Equal((2000, 150), ((int)chain["blockTime"]!, (int)chain["experimental_preconfirmationTime"]!));
+        Assert.Equal((1000, 150), ((int)chain["blockTime"]!, (int)chain["experimental_preconfirmationTime"]!));
         Assert.Empty(Define(old)["contracts"]!.AsObject());
         Assert.Equal("Acme Chain", (string?)Define(old, "Acme Chain")["name"]);
 

@@ -43,7 +43,7 @@ public sealed class EthereumTimesTests(ITestOutputHelper output) : IDisposable
 
             // What L1 has forgotten when the folder is rebuilt.
             Blobs = Path.Combine(_folder, "blobs"),
-            Plan = RollupPlan.On(L1Slot) with { Slot = L1Slot * 3, CommitteeSize = 2 },
+            Plan = RollupPlan.On(L1Slot) with { Slot = L1Slot * 3, Chunk = L1Slot / 2, CommitteeSize = 2 },
             Progress = step => output.WriteLine($"{TimeProvider.System.GetUtcNow():HH:mm:ss} {step}"),
         };
         string backup = Path.Combine(_folder, "backup.tar.gz");

@@ -67,7 +67,7 @@ internal static partial class RollupFields
             "slot", "Duration of a slot (default: six L1 blocks)", static (plan, time) => plan with { Slot = time }),
         Duration(
             "chunk",
-            "Duration of a chunk, an L2 block (default: 6s)",
+            "Duration of a chunk, an L2 block (default: 1s; up to 6s under a gas target below 6)",
             static (plan, time) => plan with { Chunk = time }),
         Number(
             "maxGas",

@@ -33,6 +33,9 @@ public sealed record RollupCapacity
     // However small a chain is, one sender's longest line fits.
     private const int LeastBacklog = 257;
 
+    // A block takes twice its target, and 12 million gas hold a slot's deposits or the creation of a large contract.
+    private const double MegagasOfBlock = 6;
+
     private readonly int? _megagas;
 
     /// <summary>Million gas a second that blocks aim at. They take twice as much at a price that rises. A transfer has 0.021, a swap about 0.1.</summary>
@@ -69,6 +72,15 @@ public sealed record RollupCapacity
     /// <summary>The same with the gas target of second provers, unless somebody has chosen one.</summary>
     internal RollupCapacity ForSecondProvers(TimeSpan chunk) =>
         this with { MegagasPerSecond = _megagas ?? Math.Max(SecondProverMegagas, LeastMegagas(chunk)) };
+
+    /// <summary>The default chunk: the fewest seconds that give a block its room, and let blocks fill a slot.</summary>
+    internal TimeSpan ShortestChunk(TimeSpan slot, bool hasSecondProvers)
+    {
+        int megagas = hasSecondProvers ? _megagas ?? SecondProverMegagas : MegagasPerSecond;
+        double forGas = Math.Min(MegagasOfBlock / Math.Max(1, megagas), slot.TotalSeconds);
+        double forSlot = slot.TotalSeconds / ConsensusTiming.LargestMaxChunksPerSlot;
+        return TimeSpan.FromSeconds(Math.Max(1, Math.Ceiling(Math.Max(forGas, forSlot))));
+    }
 
     /// <summary>The lowest target whose blocks, of twice the target, have room for a slot's deposits.</summary>
     internal static int LeastMegagas(TimeSpan chunk) =>

@@ -18,6 +18,8 @@ public sealed record RollupPlan
     private readonly uint? _proofWindow;
     private readonly uint? _callWindow;
     private readonly TimeSpan? _closeDelay;
+    private readonly TimeSpan? _chunk;
+    private readonly RollupCapacity _capacity = new();
 
     /// <summary>Chain id of the L2.</summary>
     public ulong ChainId { get; init; } = 7_357;
@@ -31,8 +33,12 @@ public sealed record RollupPlan
     /// <summary>Duration of an L1 slot, whole seconds.</summary>
     public TimeSpan L1Slot { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Duration of a chunk, at least a second.</summary>
-    public TimeSpan Chunk { get; init; } = TimeSpan.FromSeconds(2);
+    /// <summary>Duration of a chunk, at least a second. By default one, or more under a low gas target.</summary>
+    public TimeSpan Chunk
+    {
+        get => _chunk ?? _capacity.ShortestChunk(Slot, hasSecondProvers: !Safeguards.SecondProvers.IsEmpty);
+        init => _chunk = value;
+    }
 
     /// <summary>Slots in which a checkpoint may be posted, its own first. With the slot after it a checkpoint that is late is not lost, and keeps what was promised.</summary>
     public int InclusionWindow { get; init; } = 2;
@@ -110,9 +116,9 @@ public sealed record RollupPlan
     /// <summary>How much it has room for. With second provers the default gas target is what they sustain.</summary>
     public RollupCapacity Capacity
     {
-        get => Safeguards.SecondProvers.IsEmpty ? field : field.ForSecondProvers(Chunk);
-        init;
-    } = new();
+        get => Safeguards.SecondProvers.IsEmpty ? _capacity : _capacity.ForSecondProvers(Chunk);
+        init => _capacity = value;
+    }
 
     /// <summary>How transactions get to whoever builds.</summary>
     public IngestMode Ingest { get; init; }
@@ -151,10 +157,10 @@ public sealed record RollupPlan
     /// <summary>Wei that each of the publisher, the keeper and the prover gets on L1; 10 ETH by default.</summary>
     public UInt256 KeyFunds { get; init; } = UInt256.Parse("10000000000000000000");
 
-    /// <summary>A rollup on an L1 that exists: six L1 slots to a slot, chunks of 6 s.</summary>
+    /// <summary>A rollup on an L1 that exists: six L1 slots to a slot.</summary>
     /// <param name="l1Slot">Duration of an L1 slot.</param>
     /// <returns>The plan.</returns>
-    public static RollupPlan On(TimeSpan l1Slot) => new() { L1Slot = l1Slot, Slot = l1Slot * 6, Chunk = TimeSpan.FromSeconds(6) };
+    public static RollupPlan On(TimeSpan l1Slot) => new() { L1Slot = l1Slot, Slot = l1Slot * 6 };
 
     /// <summary>Duration of an L1 slot on Ethereum.</summary>
     public static TimeSpan EthereumSlot { get; } = TimeSpan.FromSeconds(12);

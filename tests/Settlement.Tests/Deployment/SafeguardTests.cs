@@ -111,6 +111,24 @@ public sealed class SafeguardTests
             Assert.Contains(risk, Assert.Single(plan.Risks()), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false, null, 1)]
+    [InlineData(false, 2, 3)]
+    [InlineData(true, 6, 1)]
+    [InlineData(true, null, 6)]
+    public void Blocks_take_a_second_unless_the_gas_target_leaves_no_room(bool hasSecond, int? megagas, int seconds)
+    {
+        RollupPlan plan = Mainnet with
+        {
+            Capacity = new RollupCapacity().With(megagas, null, null),
+            Safeguards = new() { SecondProvers = hasSecond ? [First] : [] },
+        };
+
+        Assert.Equal(TimeSpan.FromSeconds(seconds), plan.Chunk);
+        Assert.InRange(2 * seconds * plan.Capacity.MegagasPerSecond, 12, int.MaxValue);
+        Assert.Empty(plan.Check());
+    }
+
     [Fact]
     public void Second_provers_lower_the_gas_target_unless_one_is_chosen()
     {
