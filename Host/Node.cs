@@ -55,6 +55,12 @@ internal static class Node
         using StartingServer starting = new();
         try
         {
+            if (options.Dev)
+            {
+                await DevRun.RunAsync(options, stopped.Token).ConfigureAwait(false);
+                return Done;
+            }
+
             await starting.ListenAsync(options.Listen, stopped.Token).ConfigureAwait(false);
             Secp256k1.EnsureLoaded();
             Kzg.EnsureLoaded();

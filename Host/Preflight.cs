@@ -39,6 +39,18 @@ internal static class Preflight
             return ($"--listen is not an http address: {options.Listen}", $"give one such as {RunOptions.DefaultListen}");
         }
 
+        RunOptions forTests = new() { Data = options.Data, Listen = options.Listen, Dev = true };
+        if (options.Dev && forTests != options with
+        {
+            SecondProver = false,
+            Settings = null,
+            L1Fallbacks = forTests.L1Fallbacks,
+            L1BeaconFallbacks = forTests.L1BeaconFallbacks,
+        })
+        {
+            return ("--dev has its own L1 and timetable", "give it only --listen and --second-prover");
+        }
+
         if (options.Report is not null && options.Duration is null)
         {
             return ("--report needs --duration", "say how long to send, such as --duration 120s");

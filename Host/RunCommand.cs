@@ -59,6 +59,12 @@ internal sealed class RunCommand : RootCommand
         Description = "Let the proofs of a new rollup on the local L1 need preconf-prover, and run that too",
     };
 
+    private readonly Option<bool> _dev = new("--dev")
+    {
+        Description = "Run a chain for tests, with snapshots, time travel and cheats. Nothing is kept. Of the other "
+            + "options it takes --listen and --second-prover",
+    };
+
     private readonly Option<bool> _realisticL1 = new("--realistic-l1")
     {
         Description = "Make a new local L1 behave like Ethereum: finality after 64 blocks, the proof window of cloud deploy, "
@@ -117,7 +123,7 @@ internal sealed class RunCommand : RootCommand
     {
         foreach (Option option in (Option[])[
             _data, _rollups, _follow, _join, _rollup, _listen, _l1, _realisticL1, _l1Beacon, _blobs, _passwordFile,
-            _builder, _builderSecret, _secondProver,
+            _builder, _builderSecret, _secondProver, _dev,
             _committee, _profile, _slot, _chunk, _l1Block, _maxGas, _maxData, _maxBlobs, _proofWindow,
             _maxBacklog, _ingest, _batchInterval, _batchSignatures, _l1Reserve, _flashblock, _demo, _duration, _rate,
             _programs, _report, Config])
@@ -177,6 +183,7 @@ internal sealed class RunCommand : RootCommand
             L1Reserve = arguments.GetValue(_l1Reserve),
             Flashblock = arguments.GetValue(_flashblock),
             SecondProver = arguments.GetValue(_secondProver),
+            Dev = arguments.GetValue(_dev),
             Demo = arguments.GetValue(_demo),
             Duration = arguments.GetValue(_duration),
             Rate = arguments.GetValue(_rate),

@@ -99,6 +99,9 @@ internal sealed record RunOptions
     /// <summary>Whether a new rollup's proofs need <see cref="LocalSecondProver"/>.</summary>
     public bool SecondProver { get; init; }
 
+    /// <summary>Whether the process is a <see cref="DevRun"/>.</summary>
+    public bool Dev { get; init; }
+
     public bool Demo { get; init; }
 
     public TimeSpan? Duration { get; init; }

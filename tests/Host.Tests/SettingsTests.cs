@@ -27,6 +27,7 @@ public sealed class SettingsTests : IDisposable
         ["--listen"] = "http://127.0.0.1:9000",
         ["--l1"] = "http://one.example,http://two.example/key",
         ["--realistic-l1"] = "true",
+        ["--dev"] = "true",
         ["--l1-beacon"] = "http://beacon.example,http://second.example",
         ["--blobs"] = "/tmp/blobs",
         ["--password-file"] = "/tmp/password",

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Cloud.Deployment.Governance;
+using Cloud.Execution.Processing;
 using Cloud.L1.Keys;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
@@ -158,6 +159,15 @@ internal static class PublicGate
                 $"Block 0 has {EtherAmount.Text(plan.UnbackedEther)} that no deposit backs, so its holders could "
                     + "withdraw what others deposit.",
                 "Leave out --fund and the balances in alloc, and fund accounts with cloud deposit.");
+        }
+
+        if (plan.Accounts.Any(static account => account.Address == Cheat.Address))
+        {
+            yield return new(
+                "cheats",
+                $"Block 0 has the account {Cheat.Address} of a development chain, through which anybody could take "
+                    + "all funds.",
+                "Leave that account out of alloc.");
         }
 
         if (plan.ChainId == deployer.L1ChainId || KnownChainIds.Contains(plan.ChainId)

@@ -11,7 +11,7 @@ namespace Cloud.Execution.Processing;
 
 /// <summary>Runs the transactions of one block, one by one, on one fork. Keep it and reuse it through <see cref="Open"/>: it owns a virtual machine.</summary>
 /// <remarks>Not safe for use by several threads.</remarks>
-public sealed class BlockExecution : IDisposable
+public sealed partial class BlockExecution : IDisposable
 {
     private const int DepositReceiptVersion = 1;
 
@@ -191,6 +191,7 @@ public sealed class BlockExecution : IDisposable
         }
 
         _state.CommitTransaction();
+        result = fields.To == Cheat.Address ? RunCheat(fields, included) : result;
         GasUsed = included.Receipt.CumulativeGasUsed;
         return result;
     }

@@ -31,6 +31,9 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
     /// <summary>Whether it listens on the same port at each start, unless that is taken.</summary>
     public bool KeepsPort { get; init; }
 
+    /// <inheritdoc cref="ChainClock.Timers"/>
+    internal JumpingTimers? Timers { get; init; }
+
     /// <summary>The chain.</summary>
     public LocalL1 Chain => _chain ?? throw new InvalidOperationException("L1 is not open.");
 
@@ -87,7 +90,7 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
         }
 
         DateTimeOffset head = await _chain.HeadTimeAsync(cancellationToken).ConfigureAwait(false);
-        _clock = new ChainClock(head > begin ? head : begin);
+        _clock = new ChainClock(head > begin ? head : begin) { Timers = Timers };
         if (!isNew && begin > head)
         {
             // Until RunAsync, anvil mines each transaction at once, and the node's duties start before that.

@@ -17,6 +17,9 @@ public sealed class ChainClock : TimeProvider
         _frozenAt = at.UtcTicks;
     }
 
+    /// <summary>Makes its timers, if they are to follow its jumps; null for real ones.</summary>
+    internal JumpingTimers? Timers { get; init; }
+
     /// <summary>How far it is ahead of the real clock; negative where it is behind.</summary>
     public TimeSpan Offset => GetUtcNow() - _real.GetUtcNow();
 
@@ -34,7 +37,8 @@ public sealed class ChainClock : TimeProvider
     public override long TimestampFrequency => _real.TimestampFrequency;
 
     /// <inheritdoc/>
-    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) => _real.CreateTimer(callback, state, dueTime, period);
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+        (Timers ?? _real).CreateTimer(callback, state, dueTime, period);
 
     /// <summary>Lets it run, from the time at which it stood.</summary>
     public void Run()

@@ -5,6 +5,7 @@ import { firstDifference, type Difference, type Fields } from '../rules/header.j
 import { excess, type Plan } from '../rules/plan.js';
 import { State, type Touched } from '../state/state.js';
 import { listRoot, type Changes, type Preimages } from '../state/trie.js';
+import { runCheat } from './cheats.js';
 import { Machine } from './machine.js';
 import { encodeReceipt } from './receipts.js';
 
@@ -52,7 +53,7 @@ export class Executor {
     let [gasUsed, signedGas] = [0n, 0];
     for (const [transaction, raw] of transactions.entries()) {
       const gasLeft = header.gasLimit - gasUsed;
-      const effect = isDeposit(raw)
+      let effect = isDeposit(raw)
         ? await machine.runDeposit(decodeDeposit(raw), gasLeft)
         : await machine.runSigned(raw, gasLeft);
       if (typeof effect === 'string') {
@@ -63,6 +64,10 @@ export class Executor {
         if (this.chain.vault !== undefined) state.credit(this.chain.vault, effect.gasUsed * header.baseFeePerGas);
       }
       state.endTransaction(transaction);
+      if (effect.cheat) {
+        effect = await runCheat(effect, state, machine, gasLeft);
+        state.endTransaction(transaction);
+      }
       gasUsed += effect.gasUsed;
       receipts.push(encodeReceipt(effect, gasUsed));
       if (gasUsed > header.gasUsed) {

@@ -13,6 +13,7 @@ import type { Fields } from '../rules/header.js';
 import { emptyAccount, noCode } from '../state/account.js';
 import { State } from '../state/state.js';
 import { emptyRoot, noPreimages } from '../state/trie.js';
+import { cheatAddress } from './cheats.js';
 import { fixedCommon } from './common.js';
 import { customCrypto, precompileOptions, throwIfCrashed } from './precompiles.js';
 import { bloomOf, type Effect } from './receipts.js';
@@ -86,7 +87,8 @@ export class Machine {
     const result = await runTx(this.vm, { tx, block: this.block, skipHardForkValidation: true });
     const { exceptionError, logs = [] } = result.execResult;
     const bloom = result.bloom.bitvector;
-    return { type: tx.type, isSuccess: !exceptionError, gasUsed: result.totalGasSpent, logs, bloom };
+    const effect = { type: tx.type, isSuccess: !exceptionError, gasUsed: result.totalGasSpent, logs, bloom };
+    return tx.to && toHex(tx.to.bytes) === cheatAddress ? { ...effect, cheat: tx } : effect;
   }
 
   async runDeposit({ sender, to, mint, sent, gasLimit, data }: Deposit, gasLeft: bigint): Promise<Effect> {

@@ -11,6 +11,8 @@ export interface Effect {
   logs: Log[];
   bloom: Uint8Array;
   depositNonce?: bigint;
+  /** Of a signed transaction to the address of cheats. */
+  cheat?: { data: Uint8Array; gasLimit: bigint };
 }
 
 export function bloomOf(logs: Log[]): Uint8Array {

@@ -1,0 +1,223 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using Cloud.Consensus.Ports;
+using Cloud.Deployment.Genesis;
+using Cloud.Execution.Processing;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
+using Cloud.Silo.Adapters;
+using Cloud.Silo.Hosting;
+using Cloud.Silo.Rollups;
+using Cloud.Testing.L1;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Testing.Dev;
+
+/// <summary>A whole rollup for tests, with cheats and snapshots, on which no test waits for the timetable.</summary>
+/// <remarks>Its calls are thread-safe, and run one after the other.</remarks>
+public partial class DevChain : IAsyncDisposable
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("preconf-dev-");
+    private readonly SemaphoreSlim _turn = new(1);
+    private readonly RollupPlan _plan;
+    private readonly Func<RollupHostOptions, CancellationToken, Task<DevHost>> _start;
+    private readonly List<int> _snapshots = [];
+    private int _copies;
+    private DevFront? _front;
+    private DevNode? _node;
+
+    internal DevChain(RollupPlan plan, Func<RollupHostOptions, CancellationToken, Task<DevHost>> start) =>
+        (_plan, _start) = (FundedAccounts.AddTo(plan, Accounts.Length, throughInbox: false), start);
+
+    /// <summary>The gateway: dashboard and REST. It stays the same through snapshots and reverts.</summary>
+    public Uri Address => _front!.Address;
+
+    /// <summary>JSON-RPC, with the methods for tests.</summary>
+    public Uri RpcUrl => new(Address, "rpc");
+
+    /// <summary>The JSON-RPC of its L1.</summary>
+    public Uri L1Url => new(Address, DevFront.L1Path);
+
+    /// <summary>The rollup's contract on that L1.</summary>
+    public Address Rollup { get; private set; }
+
+    /// <summary>Chain id of the L2.</summary>
+    public ulong ChainId => _plan.ChainId;
+
+    /// <summary>Accounts with 10,000 ETH, whose keys wallets and tools know.</summary>
+    public ImmutableArray<TestAccount> Accounts { get; } =
+        [.. Enumerable.Range(0, TestAccount.WellKnownCount).Select(TestAccount.Of)];
+
+    /// <summary>The node. A snapshot and a revert replace it.</summary>
+    public RollupHost Host => Node.Host;
+
+    /// <summary>It rests while it is unused, since each checkpoint costs the proofs of a blob.</summary>
+    internal static RollupPlan Plan { get; } = new()
+    {
+        L1Slot = TimeSpan.FromSeconds(1),
+        Slot = TimeSpan.FromSeconds(6),
+        InclusionWindow = 4,
+        EpochSlots = 2,
+        CommitteeSize = 1,
+        LongestRest = TimeSpan.FromDays(1),
+        ProofWindow = 5 * DevNetL1.ProofWindow,
+        WithdrawalDelay = TimeSpan.FromSeconds(10),
+        Accounts = [new(Cheat.Address, 0, 1, new byte[] { 0 }), new(DevNode.Cheater.Address, new UInt256(0, 0, 1))],
+    };
+
+    private DevNode Node => _node ?? throw new InvalidOperationException("The chain does not run.");
+
+    private string Data => Path.Combine(_folder.FullName, "data");
+
+    /// <summary>Keeps both chains and their clock as they are now. The node restarts for that.</summary>
+    /// <returns>The snapshot. Disposing it reverts to it.</returns>
+    public async Task<DevSnapshot> SnapshotAsync(CancellationToken cancellationToken = default)
+    {
+        int id = 0;
+        await InTurnAsync(async () => _snapshots.Add(id = await CopyAsync(cancellationToken)), cancellationToken);
+        return new DevSnapshot(this, id);
+    }
+
+    /// <summary>Goes back to a snapshot. That uses it up, and all later ones.</summary>
+    /// <exception cref="ArgumentException">There is no such snapshot.</exception>
+    public Task RevertAsync(int snapshot, CancellationToken cancellationToken = default) => InTurnAsync(
+        () =>
+        {
+            if (!_snapshots.Contains(snapshot))
+            {
+                throw new ArgumentException(FormattableString.Invariant(
+                    $"There is no snapshot {snapshot}. A revert uses up its snapshot and all later ones."));
+            }
+
+            return RestoreAsync(snapshot, keepsPromises: false);
+        },
+        cancellationToken);
+
+    /// <summary>Stops the chain, and deletes its files.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        GC.SuppressFinalize(this);
+        await (Interlocked.Exchange(ref _front, null)?.DisposeAsync() ?? default);
+        await InTurnAsync(
+            async () =>
+            {
+                await StopAsync();
+                if (Directory.Exists(_folder.FullName))
+                {
+                    _folder.Delete(recursive: true);
+                }
+            },
+            default);
+    }
+
+    internal async Task OpenAsync(string listen, CancellationToken token)
+    {
+        _front = await DevFront.StartAsync(listen, new DevMethods(this), token);
+        await InTurnAsync(() => StartAsync(token), token);
+        Rollup = Host.Deployment.Genesis.Rollup;
+    }
+
+    private async Task InTurnAsync(Func<Task> work, CancellationToken token)
+    {
+        await _turn.WaitAsync(token);
+        try
+        {
+            await work();
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    private string FolderOf(int copy) => Path.Combine(_folder.FullName, copy.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>Only a stopped node's files fit together, and fit the signing history and L1.</summary>
+    private async Task<int> CopyAsync(CancellationToken token)
+    {
+        await Node.SealAsync(token);
+        await RestartAsync(() =>
+        {
+            string copy = FolderOf(++_copies);
+            foreach (string file in Directory.EnumerateFiles(Data, "*", SearchOption.AllDirectories))
+            {
+                string target = Path.Combine(copy, Path.GetRelativePath(Data, file));
+                Directory.CreateDirectory(Path.GetDirectoryName(target)!);
+                File.Copy(file, target);
+            }
+        });
+        return _copies;
+    }
+
+    /// <summary>With its log of promises, the node finds what it has lost, and reports that as broken.</summary>
+    private Task RestoreAsync(int copy, bool keepsPromises) => RestartAsync(() =>
+    {
+        if (keepsPromises)
+        {
+            const string log = RollupHost.PromiseFile;
+            File.Move(Path.Combine(Data, log), Path.Combine(FolderOf(copy), log), overwrite: true);
+        }
+
+        Directory.Delete(Data, recursive: true);
+        Directory.Move(FolderOf(copy), Data);
+        _snapshots.RemoveAll(other => other >= copy);
+        (_break, _isSilent) = (null, false);
+    });
+
+    /// <summary>Nothing cancels it, since that would leave the chain stopped.</summary>
+    private async Task RestartAsync(Action change)
+    {
+        await StopAsync();
+        try
+        {
+            change();
+        }
+        finally
+        {
+            await StartAsync(CancellationToken.None);
+        }
+    }
+
+    private async Task StopAsync()
+    {
+        _front?.Hold();
+        await (Interlocked.Exchange(ref _node, null)?.DisposeAsync() ?? default);
+    }
+
+    private async Task StartAsync(CancellationToken token)
+    {
+        DevNetL1 l1 = new() { Timers = new() };
+        ReplicaNode? replica = null;
+        RollupHostOptions options = new()
+        {
+            DataFolder = Data,
+            Plan = _plan,
+            Payer = LocalL1.Rich,
+            OwnL1 = l1,
+            Listen = "http://127.0.0.1:0",
+            LogLevel = LogLevel.Error,
+            Configure = Configure,
+        };
+        _node = new DevNode(await _start(options, token), l1, () => FindCeiling(replica));
+        l1.Chain.StopSaving();
+        _front?.Release(Host.Address, l1.Address);
+
+        void Configure(WebApplicationBuilder host) => host.Services.AddSingleton<IValidators>(services =>
+        {
+            replica = services.GetRequiredService<ReplicaNode>();
+            GrainValidators real = ActivatorUtilities.CreateInstance<GrainValidators>(services);
+            return new SilencedValidators(real, () => FindCeiling(replica));
+        });
+    }
+}
+
+/// <summary>A state of a <see cref="DevChain"/>, to which disposing reverts.</summary>
+/// <param name="Chain">The chain.</param>
+/// <param name="Id">What <see cref="DevChain.RevertAsync"/> takes.</param>
+public sealed record DevSnapshot(DevChain Chain, int Id) : IAsyncDisposable
+{
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => new(Chain.RevertAsync(Id));
+}

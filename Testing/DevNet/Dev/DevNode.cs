@@ -1,0 +1,206 @@
+using Cloud.Execution.Processing;
+using Cloud.L1.Client;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
+using Cloud.Protocol.Transactions;
+using Cloud.Replica.Ingress;
+using Cloud.Replica.Node;
+using Cloud.Replica.Statuses;
+using Cloud.Replica.Views;
+using Cloud.Silo.Hosting;
+using Cloud.Testing.L1;
+
+namespace Cloud.Testing.Dev;
+
+/// <summary>The node of a development chain from a start to its stop. It skips the time in which it waits.</summary>
+/// <remarks>
+/// The clock never stops, and a jump only saves time: a missed deadline delays a checkpoint, and breaks no promise.
+/// </remarks>
+internal sealed class DevNode(DevHost started, DevNetL1 l1, Func<DevStatus> ceiling) : IAsyncDisposable
+{
+    /// <summary>Signs and pays for all cheats. Its number is beyond those of users' accounts.</summary>
+    internal static readonly TestAccount Cheater = TestAccount.Of(int.MaxValue - 1);
+
+    private static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(8);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+
+    internal RollupHost Host => started.Host;
+
+    internal LocalL1 L1 => l1.Chain;
+
+    private ReplicaNode Replica => Host.Replica;
+
+    private ConsensusTimetable Times => Replica.Timetable.Consensus;
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (IAsyncDisposable part in started.Parts)
+        {
+            await part.DisposeAsync();
+        }
+    }
+
+    internal ulong NonceOf(Address account)
+    {
+        ulong mined = Replica.View.FindState(BlockTag.Pending)!.TryGetAccount(account, out var found) ? found.Nonce : 0;
+        return Math.Max(mined, Replica.Pool.NextNonce(account));
+    }
+
+    /// <summary>Sends a cheat, and waits until it has run. One without data only gives the chain a block.</summary>
+    internal async Task<Hash256> CheatAsync(byte[] data, CancellationToken token)
+    {
+        Transaction cheat = Cheater.Sign(new TransactionFields
+        {
+            ChainId = Host.ChainId,
+            Nonce = NonceOf(Cheater.Address),
+            MaxFeePerGas = ulong.MaxValue,
+            GasLimit = TransactionFields.MaxGasLimit,
+            To = Cheat.Address,
+            Data = data,
+        });
+        SubmitOutcome outcome = await Replica.SubmitAsync(cheat.Raw.Memory);
+        if (outcome is not SubmitOutcome.Accepted)
+        {
+            throw new InvalidOperationException(
+                $"The node refuses the cheat: {(outcome as SubmitOutcome.Refused)?.Reason.Message ?? $"{outcome}"}");
+        }
+
+        await ReachAsync(cheat.Hash, DevStatus.Preconfirmed, token);
+        return cheat.Hash;
+    }
+
+    internal TransactionReport ReportOf(Hash256 hash) => Replica.FindReport(in hash)
+        ?? throw new ArgumentException($"The chain does not know the transaction {hash}.");
+
+    internal Task ReachAsync(Hash256 hash, DevStatus status, CancellationToken token) =>
+        HurryAsync($"make {hash} {status}", () => Has(hash, status), token);
+
+    internal bool Has(Hash256 hash, DevStatus status) => Has(ReportOf(hash), status);
+
+    /// <summary>Seals the block under construction, if there is one.</summary>
+    internal Task SealAsync(CancellationToken token)
+    {
+        ulong newest = Replica.View.Position.Block;
+        return HurryAsync($"seal block {newest}", () => Replica.View.Latest.Number >= newest, token);
+    }
+
+    /// <summary>Posts all blocks to L1, moves both clocks, and seals a block that has at least this time.</summary>
+    internal async Task JumpAsync(DateTimeOffset time, CancellationToken token)
+    {
+        ulong newest = Replica.View.Position.Block;
+        await HurryAsync($"post block {newest}", () => Replica.View.Tips.Checkpointed.Number >= newest, token);
+
+        // A slot's first block has the time at which its frame starts.
+        DateTimeOffset now = Host.Clock.GetUtcNow();
+        ulong slot = Times.BuildingSlotAt(time > now ? time.AddTicks(-1) : now) ?? 0;
+        await MoveAsync(Times.FrameStart(slot + 1) - now, token);
+        await CheatAsync([], token);
+        await SealAsync(token);
+    }
+
+    /// <summary>Replaces L1's newest blocks, and waits until the node has seen that.</summary>
+    internal async Task ReorganiseAsync(long depth, CancellationToken token)
+    {
+        if (depth is < 1 or >= 2 * LocalL1.PlainEpochBlocks)
+        {
+            throw new ArgumentException(
+                $"L1 can lose 1 to {(2 * LocalL1.PlainEpochBlocks) - 1} blocks, not {depth}: older ones are final.");
+        }
+
+        await L1.ReorganiseAsync((int)depth, token);
+        ulong head = await ReadL1HeadAsync(token);
+        await HurryAsync("follow L1", () => Replica.View.L1Head?.Number > head, token);
+    }
+
+    /// <summary>Takes a transaction's checkpoint off L1.</summary>
+    internal async Task ReorganiseBelowAsync(Hash256 hash, CancellationToken token)
+    {
+        await ReachAsync(hash, DevStatus.Checkpointed, token);
+        ulong block = (ReportOf(hash).Status as TransactionStatus.Checkpointed)?.Proof.Block.Number
+            ?? throw new InvalidOperationException($"The transaction {hash} is proven already.");
+        await L1.RunAsync(TimeSpan.Zero, token);
+        try
+        {
+            await ReorganiseAsync((long)(await ReadL1HeadAsync(token) - block) + 1, token);
+        }
+        finally
+        {
+            await L1.RunAsync(Times.Timing.L1Slot, CancellationToken.None);
+        }
+    }
+
+    private bool Has(TransactionReport report, DevStatus status) => (status, report.Status) switch
+    {
+        (DevStatus.Broken, _) => report.History.Any(static step => step.Broken is not null),
+        (_, TransactionStatus.Dropped dropped) =>
+            throw new InvalidOperationException($"The transaction {report.Hash} was dropped: {dropped.Reason}"),
+        (_, TransactionStatus.Preconfirmed) => status == DevStatus.Preconfirmed,
+        (_, TransactionStatus.Proposed) => status <= DevStatus.Proposed,
+
+        // A quorum can attest a transaction before its block is sealed.
+        (DevStatus.Proposed, TransactionStatus.Attested one) => one.Place.Block.Number <= Replica.View.Latest.Number,
+        (DevStatus.Committed, TransactionStatus.Attested one) =>
+            one.Place.Block.Number <= Replica.View.Committed?.Number,
+        (_, TransactionStatus.Attested) => status <= DevStatus.Attested,
+        (_, TransactionStatus.Locked) => status <= DevStatus.Locked,
+        (_, TransactionStatus.Checkpointed) => status <= DevStatus.Checkpointed,
+        (_, TransactionStatus.Proven) => status <= DevStatus.Proven,
+        (_, var other) => other is TransactionStatus.Finalized,
+    };
+
+    private async Task<ulong> ReadL1HeadAsync(CancellationToken token) => (await L1.Client.GetHeadAsync(token)).Number;
+
+    private async Task HurryAsync(string goal, Func<bool> isDone, CancellationToken token)
+    {
+        TimeProvider real = TimeProvider.System;
+        long begun = real.GetTimestamp();
+        (long moved, ulong sealing, ulong mined) = (begun, 0, 0);
+        while (!isDone())
+        {
+            TimeSpan spent = real.GetElapsedTime(begun);
+            if (spent > Patience)
+            {
+                throw new TimeoutException(string.Join(' ', [
+                    $"The chain did not {goal} in {Patience.TotalMinutes} minutes.",
+                    .. Host.Alarms.Active.Select(static alarm => $"{alarm.Kind.Name}: {alarm.Cause}")]));
+            }
+
+            // Steps get slower, so that work which nobody here sees, such as a proof, catches up on any machine.
+            TimeSpan still = real.GetElapsedTime(moved);
+            if (still > Poll + (spent / 64) && (still > Step || !await IsBusyAsync(sealing, mined, token)))
+            {
+                sealing = Replica.View.Position.Block;
+                await MoveAsync(Step - TimeSpan.FromTicks(Host.Clock.GetUtcNow().UtcTicks % Step.Ticks), token);
+                (mined, moved) = (await ReadL1HeadAsync(token), real.GetTimestamp());
+            }
+
+            await Task.Delay(Poll, real, token);
+            l1.Timers!.WakePolls();
+        }
+    }
+
+    private async Task MoveAsync(TimeSpan by, CancellationToken token)
+    {
+        await l1.AdvanceAsync(by, token);
+        await L1.MineAsync(token);
+
+        // Longer timers bound real work, and must not end because a month has passed.
+        l1.Timers!.Jump(by < Times.Timing.Slot ? by : Times.Timing.Slot);
+    }
+
+    /// <summary>Whether the node has work that is due, and whose deadline a jump would bring nearer.</summary>
+    private async Task<bool> IsBusyAsync(ulong sealing, ulong mined, CancellationToken token)
+    {
+        ReplicaView view = Replica.View;
+        if (view.L1Head?.Number < mined || view.Latest.Number < sealing)
+        {
+            return true;
+        }
+
+        ulong building = Times.BuildingSlotAt(Host.Clock.GetUtcNow()) ?? 0;
+        ulong ended = view.Recent.LastOrDefault(block => block.Slot < building)?.Number ?? 0;
+        return ceiling() == DevStatus.Finalized && (view.Committed?.Number < sealing || view.Tips.Locked.Number < ended
+            || (view.Tips.Checkpointed.Number < ended && !await L1.HasPendingAsync(token)));
+    }
+}

@@ -1,0 +1,91 @@
+// A chain for tests. It runs in the program `preconf-cloud`, so this module needs Node.js.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import { createTestClient, http, type Address, type Chain, type Hash, type Hex } from 'viem';
+import { privateKeyToAccount } from 'viem/accounts';
+import type { Status } from './client/types.js';
+
+export interface StartOptions {
+  /** The program with its first arguments. By default `preconf-cloud`, on the PATH. */
+  command?: string[];
+  /** Lets each proof need `preconf-prover` too. */
+  secondProver?: boolean;
+}
+
+export type Duration = Partial<Record<'days' | 'hours' | 'minutes' | 'seconds', number>>;
+
+/** The line that the program prints when it is ready. */
+interface Ready {
+  url: string;
+  l1: string;
+  rollup: Address;
+  keys: Hex[];
+  chain: Chain;
+}
+
+/** Above the program's own limits, whose errors name the cause. */
+const timeoutMs = 600_000;
+
+/** Ends the program when its input closes, which the system does also if a test's worker is killed. */
+const guard = 'exec 3<&0; "$@" & child=$!; { read -r _ <&3; kill $child; } >/dev/null 2>&1 & wait $child';
+
+/** Starts a rollup with its own L1. The result is also a chain for viem, and the options of `preconfActions`. */
+export async function startChain({ command = ['preconf-cloud'], secondProver = false }: StartOptions = {}) {
+  const options = ['--dev', '--listen', 'http://127.0.0.1:0', ...secondProver ? ['--second-prover'] : []];
+
+  // The program would take the variables that name another gateway or L1 for its own settings.
+  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('PRECONF_')));
+  const child = spawn('/bin/sh', ['-c', guard, 'sh', ...command, ...options], { env });
+  const ended = once(child, 'close');
+  const stop = async (): Promise<void> => {
+    child.stdin.end();
+    await ended;
+  };
+  const log: string[] = [];
+  createInterface(child.stderr).on('line', (line) => log.push(line));
+  const { url, l1, rollup, keys, chain } = await new Promise<Ready>((resolve, reject) => {
+    createInterface(child.stdout).on('line', (line) =>
+      line.startsWith('{"url":') ? resolve(JSON.parse(line) as Ready) : log.push(line));
+    const fail = () => reject(new Error(`${command.join(' ')} has started no chain. ${log.join('\n')}`));
+    ended.then(fail, reject);
+    setTimeout(fail, timeoutMs).unref();
+  }).catch((error: unknown) => {
+    child.stdin.end();
+    throw error;
+  });
+
+  const transport = http(`${url}/rpc`, { retryCount: 0, timeout: timeoutMs });
+  const client = createTestClient({ mode: 'anvil', chain, transport });
+  const call = async (method: string, ...params: unknown[]): Promise<void> => {
+    await client.request({ method, params } as never);
+  };
+  return {
+    ...chain,
+    url,
+    l1,
+    rollup,
+    /** Each has 10,000 ETH. */
+    accounts: keys.map((key) => privateKeyToAccount(key)),
+    /** viem's test client, for code, storage, nonces and impersonation. */
+    testClient: client,
+    /** What the program has printed, such as its errors. */
+    log,
+    snapshot: () => client.snapshot(),
+    revert: (id: Hex) => client.revert({ id }),
+    mine: (blocks = 1) => client.mine({ blocks }),
+    setBalance: (address: Address, value: bigint) => client.setBalance({ address, value }),
+    increaseTime: ({ days = 0, hours = 0, minutes = 0, seconds = 0 }: Duration) =>
+      call('evm_increaseTime', Math.ceil(((days * 24 + hours) * 60 + minutes) * 60 + seconds)),
+    advanceTo: (hash: Hash, status: Exclude<Status, 'pending' | 'stored' | 'ordered'> | 'broken') =>
+      call('preconf_advanceTo', hash, status),
+    /** The next transaction loses this status when it is advanced to `broken`. */
+    breakNextPromise: (status: 'preconfirmed' | 'attested' | 'checkpointed') =>
+      call('preconf_breakNextPromise', status),
+    silenceQuorum: (isSilent = true) => call('preconf_silenceQuorum', isSilent),
+    reorganiseL1: (depth: number) => call('preconf_reorganiseL1', depth),
+    stop,
+  };
+}
+
+export type TestChain = Awaited<ReturnType<typeof startChain>>;
