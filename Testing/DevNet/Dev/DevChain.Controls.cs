@@ -163,9 +163,9 @@ public partial class DevChain
     }
 
     /// <summary>The highest status for which the validators sign now.</summary>
-    private DevStatus FindCeiling(ReplicaNode? replica) =>
+    private DevStatus FindCeiling(ReplicaNode replica) =>
         _isSilent ? DevStatus.Preconfirmed
-        : _break is { Copy: not null } planned && replica?.View is { } view && planned.HasBegun(view) ? planned.Status
+        : _break is { Copy: not null } planned && planned.HasBegun(replica.View) ? planned.Status
         : DevStatus.Finalized;
 
     private void RequireQuorum(string goal)

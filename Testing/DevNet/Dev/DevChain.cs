@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Cloud.Consensus.Ports;
-using Cloud.Deployment.Genesis;
+using Cloud.Consensus.Settings;
 using Cloud.Execution.Processing;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
@@ -189,7 +189,6 @@ public partial class DevChain : IAsyncDisposable
     private async Task StartAsync(CancellationToken token)
     {
         DevNetL1 l1 = new() { Timers = new() };
-        ReplicaNode? replica = null;
         RollupHostOptions options = new()
         {
             DataFolder = Data,
@@ -200,13 +199,23 @@ public partial class DevChain : IAsyncDisposable
             LogLevel = LogLevel.Error,
             Configure = Configure,
         };
-        _node = new DevNode(await _start(options, token), l1, () => FindCeiling(replica));
+        _node = new DevNode(await _start(options, token), l1);
         l1.Chain.StopSaving();
         _front?.Release(Host.Address, l1.Address);
+    }
 
-        void Configure(WebApplicationBuilder host) => host.Services.AddSingleton<IValidators>(services =>
+    private void Configure(WebApplicationBuilder host)
+    {
+        // A jump of the clock raises alarms for a moment. A wait that fails names those that stay.
+        host.Logging.AddFilter("Cloud.Gateway.Health.AlarmReporter", LogLevel.None);
+
+        // Only transactions and mining make blocks, so that a test can count them.
+        PipelineOptions usual = host.Services.Where(static service => !service.IsKeyedService)
+            .Select(static service => service.ImplementationInstance).OfType<PipelineOptions>().Last();
+        host.Services.AddSingleton(usual with { Proposer = new() });
+        host.Services.AddSingleton<IValidators>(services =>
         {
-            replica = services.GetRequiredService<ReplicaNode>();
+            ReplicaNode replica = services.GetRequiredService<ReplicaNode>();
             GrainValidators real = ActivatorUtilities.CreateInstance<GrainValidators>(services);
             return new SilencedValidators(real, () => FindCeiling(replica));
         });

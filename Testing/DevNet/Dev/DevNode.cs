@@ -16,7 +16,7 @@ namespace Cloud.Testing.Dev;
 /// <remarks>
 /// The clock never stops, and a jump only saves time: a missed deadline delays a checkpoint, and breaks no promise.
 /// </remarks>
-internal sealed class DevNode(DevHost started, DevNetL1 l1, Func<DevStatus> ceiling) : IAsyncDisposable
+internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
 {
     /// <summary>Signs and pays for all cheats. Its number is beyond those of users' accounts.</summary>
     internal static readonly TestAccount Cheater = TestAccount.Of(int.MaxValue - 1);
@@ -55,7 +55,7 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1, Func<DevStatus> ceil
             ChainId = Host.ChainId,
             Nonce = NonceOf(Cheater.Address),
             MaxFeePerGas = ulong.MaxValue,
-            GasLimit = TransactionFields.MaxGasLimit,
+            GasLimit = Math.Min(TransactionFields.MaxGasLimit, Host.Deployment.Genesis.GasLimit / 2),
             To = Cheat.Address,
             Data = data,
         });
@@ -167,16 +167,15 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1, Func<DevStatus> ceil
             }
 
             // Steps get slower, so that work which nobody here sees, such as a proof, catches up on any machine.
-            TimeSpan still = real.GetElapsedTime(moved);
-            if (still > Poll + (spent / 64) && (still > Step || !await IsBusyAsync(sealing, mined, token)))
+            if (real.GetElapsedTime(moved) > Poll + (spent / 128) && !IsBusy(sealing, mined))
             {
                 sealing = Replica.View.Position.Block;
                 await MoveAsync(Step - TimeSpan.FromTicks(Host.Clock.GetUtcNow().UtcTicks % Step.Ticks), token);
                 (mined, moved) = (await ReadL1HeadAsync(token), real.GetTimestamp());
             }
 
-            await Task.Delay(Poll, real, token);
             l1.Timers!.WakePolls();
+            await Task.Delay(Poll, real, token);
         }
     }
 
@@ -189,18 +188,30 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1, Func<DevStatus> ceil
         l1.Timers!.Jump(by < Times.Timing.Slot ? by : Times.Timing.Slot);
     }
 
-    /// <summary>Whether the node has work that is due, and whose deadline a jump would bring nearer.</summary>
-    private async Task<bool> IsBusyAsync(ulong sealing, ulong mined, CancellationToken token)
+    /// <summary>Whether the node works on something whose deadline a jump would bring nearer.</summary>
+    /// <remarks>Neither sign is enough: what is due may wait for a deadline, and other tests use threads too.</remarks>
+    private bool IsBusy(ulong sealing, ulong mined)
     {
         ReplicaView view = Replica.View;
-        if (view.L1Head?.Number < mined || view.Latest.Number < sealing)
-        {
-            return true;
-        }
-
         ulong building = Times.BuildingSlotAt(Host.Clock.GetUtcNow()) ?? 0;
         ulong ended = view.Recent.LastOrDefault(block => block.Slot < building)?.Number ?? 0;
-        return ceiling() == DevStatus.Finalized && (view.Committed?.Number < sealing || view.Tips.Locked.Number < ended
-            || (view.Tips.Checkpointed.Number < ended && !await L1.HasPendingAsync(token)));
+        bool isDue = Replica.Pool.Counts.Pending > 0 || view.L1Head?.Number < mined
+            || view.Committed?.Number < sealing || view.Tips.Checkpointed.Number < ended;
+        return isDue && Directory.EnumerateDirectories("/proc/self/task").Count(IsWorking) > 1;
+    }
+
+    /// <summary>Whether a thread runs, or waits for a processor or the disk. The one that asks does.</summary>
+    private static bool IsWorking(string thread)
+    {
+        try
+        {
+            string stat = File.ReadAllText(Path.Combine(thread, "stat"));
+            return stat[stat.LastIndexOf(')') + 2] is 'R' or 'D';
+        }
+        catch (IOException)
+        {
+            // It has ended.
+            return false;
+        }
     }
 }

@@ -246,11 +246,6 @@ public sealed class LocalL1 : IAsyncDisposable
         }
     }
 
-    /// <summary>Whether a transaction waits for a block.</summary>
-    internal async Task<bool> HasPendingAsync(CancellationToken cancellationToken) =>
-        (await _anvil.AskAsync("txpool_status", [], cancellationToken).ConfigureAwait(false))
-            .GetProperty("pending").GetString() != "0x0";
-
     /// <summary>Keeps the chain as it is now.</summary>
     internal Task KeepAsync(CancellationToken cancellationToken) => DurableFile.WriteAsync(_state, stream => _anvil.CopyStateAsync(stream, cancellationToken));
 
