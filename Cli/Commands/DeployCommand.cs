@@ -208,6 +208,12 @@ internal static class DeployCommand
             ? ArchiveCheck.FindFaultWithoutTraceAsync(request.Archive, folder, l1ChainId, cancellationToken)
             : ArchiveCheck.FindFaultAsync(request.Archive, folder, l1ChainId, cancellationToken));
         List<OpenPoint> open = [.. PublicGate.Check(plan, deployer).Append(unfit).OfType<OpenPoint>()];
+        if (request.Site is { } site && !PartyFolders.IsRehearsal(l1ChainId)
+            && PartyFolders.FindRisk(site, l1ChainId) is { } risk)
+        {
+            open.Add(new("keys", risk, PartyFolders.RiskRemedy));
+        }
+
         open.ForEach(point => terminal.Fail(point.What, point.Remedy));
         if (!PlanChecks.IsSound(terminal, plan))
         {

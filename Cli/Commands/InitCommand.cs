@@ -88,6 +88,12 @@ internal static class InitCommand
             terminal.Warn($"everybody knows the key in {L1Options.PayerVariable}, so send it no real ETH");
         }
 
+        if (site.Description["network"] is not (L1Network.Sepolia or L1Network.Hoodi)
+            && PartyFolders.FindRisk(site, (ulong)L1Network.Mainnet) is not null)
+        {
+            terminal.Say($"unless L1 is a test network, {PartyFolders.RiskRemedy}");
+        }
+
         terminal.Say($"next: cloud deploy --config {Site.DefaultPlan}");
         return ExitCode.Right;
     }

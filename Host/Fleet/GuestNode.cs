@@ -173,8 +173,14 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1, RollupD
         };
         try
         {
-            if (await payer.AbandonJournalAsync(Journal, token).ConfigureAwait(false)
-                is { } outcome and not SenderOutcome.Mined)
+            SenderOutcome? outcome = await payer.AbandonJournalAsync(Journal, token).ConfigureAwait(false);
+            if (((outcome as SenderOutcome.Mined)?.Receipt.TransactionHash ?? (outcome as SenderOutcome.NotMined)?.Hash)
+                is { } transfer && StakeOrder.Load(Folder) is { } order)
+            {
+                (order with { Replacement = transfer }).Save(Folder);
+            }
+
+            if (outcome is not (null or SenderOutcome.Mined))
             {
                 options.Progress?.Invoke($"its pending transaction was not replaced: {outcome.Describe()}");
             }
@@ -294,11 +300,26 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1, RollupD
             return;
         }
 
+        if (order.Replacement is { } transfer
+            && steps.FindLast(static one => one.Sent.Count > 0) is ({ } replaced, [{ IsPending: false } payment])
+            && payment.Receipt is null && await l1.GetReceiptAsync(transfer, token).ConfigureAwait(false) is not null)
+        {
+            // Until then a reorganisation could bring the step back, beside its repetition.
+            ShowStep("waiting until the payment that was cancelled at the stop is final");
+            if (payment.IsFinal)
+            {
+                SendJournal.Open(Journal).Store(payment.Payer, SendJournal.IdOf(replaced), null);
+                (order with { Replacement = null }).Save(Folder);
+            }
+
+            return;
+        }
+
         // A pending step holds up all payments of the host, so it goes on even if the node has fallen behind.
         L1Request[] due =
         [
             .. from one in steps
-            where !one.Sent.Exists(IsFormer) && (hasCaughtUp || one.Sent.Exists(static payment => payment.IsPending))
+            where !one.Sent.Exists(IsFormer) && (hasCaughtUp || one.Sent.Exists(static bid => bid.IsPending))
             select one.Step,
         ];
         if (due is [])
@@ -308,7 +329,7 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1, RollupD
 
         // Another join's pending registration can take the seat, and no simulation would show it.
         L1Sender payer = OpenPayer(order);
-        if (!steps.SelectMany(static one => one.Sent).Any(static payment => payment.IsPending)
+        if (!steps.SelectMany(static one => one.Sent).Any(static bid => bid.IsPending)
             && await payer.SettleBeforeAsync(due[^1], token).ConfigureAwait(false) is not null
             && await payer.AwaitPendingAsync(MineLimit, token).ConfigureAwait(false) is { } behind)
         {
@@ -327,7 +348,7 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1, RollupD
         {
             FleetChange.Refused? refused =
                 await order.CheckAsync(l1, steps[^1].Step, payer.Address, token).ConfigureAwait(false);
-            _isRefused = refused is not null && steps[^1].Sent.TrueForAll(static payment => payment.IsFinal);
+            _isRefused = refused is not null && steps[^1].Sent.TrueForAll(static bid => bid.IsFinal);
             _condition = refused is null ? _condition : new("stuck", $"{refused.What} {refused.Remedy}");
             await (refused is null ? SendAsync(order, payer, due, token) : AbandonAsync(token)).ConfigureAwait(false);
         }

@@ -29,6 +29,9 @@ internal sealed record StakeOrder(Address Withdrawer, UInt256 Stake, CreationBud
     /// <summary>Whether L1's newest block had the registration at the last poll.</summary>
     public bool IsMined { get; init; }
 
+    /// <summary>The empty transfer that the host has sent in place of its newest step; null for none.</summary>
+    public Hash256? Replacement { get; init; }
+
     /// <summary>Its cost without the ETH for the keys.</summary>
     internal static DeploymentQuote.Line CostOf(UInt256 stake) => new("joining", RegistrationGas + FundingGas, stake);
 

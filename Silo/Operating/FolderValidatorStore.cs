@@ -11,12 +11,16 @@ internal sealed class FolderValidatorStore(string folder, string? password) : IV
 {
     private readonly string _keys = Path.Combine(folder, RollupKeys.FileName);
 
+    // Another sender of the payer can raise the bid of an exit that has timed out, and so book beside a request.
+    private readonly Lock _gate = new();
+
     public PaymentBook Book { get; } = new(Path.Combine(folder, RollupBackup.PaymentsFile));
 
     public Task RefreshAsync() => Task.CompletedTask;
 
     public Task<HostedOutcome?> ReserveAsync(byte[] secret, StakeReservation reservation)
     {
+        using Lock.Scope scope = _gate.EnterScope();
         if (reservation.Reserve(Book.All) is { } reserved)
         {
             Keep(secret);
@@ -28,6 +32,7 @@ internal sealed class FolderValidatorStore(string folder, string? password) : IV
 
     public Task BookAsync(Func<ImmutableArray<ValidatorPayment>, ImmutableArray<ValidatorPayment>> change)
     {
+        using Lock.Scope scope = _gate.EnterScope();
         Book.Replace(PaymentBook.Encode(change(Book.All)));
         return Task.CompletedTask;
     }

@@ -84,12 +84,12 @@ internal sealed class HostedValidators(
     /// <inheritdoc/>
     public Task<HostedOutcome> ExitAsync(
         Address validator, string owner, CancellationToken cancellationToken = default) =>
-        InTurnAsync(() => BookExitAsync(registry.ExitAsync, validator, owner), cancellationToken);
+        InTurnAsync(() => BookAsync(validator, owner, "exit", l1 => l1.ExitAsync(validator)), cancellationToken);
 
     /// <inheritdoc/>
     public Task<HostedOutcome> ForceExitAsync(
         Address validator, string owner, CancellationToken cancellationToken = default) =>
-        InTurnAsync(() => BookExitAsync(registry.ForceExitAsync, validator, owner), cancellationToken);
+        InTurnAsync(() => BookAsync(validator, owner, "exit", l1 => l1.ForceExitAsync(validator)), cancellationToken);
 
     /// <inheritdoc/>
     public Task<HostedOutcome> WithdrawAsync(
@@ -135,7 +135,9 @@ internal sealed class HostedValidators(
 
         if (outcome is ValidatorOutcome.NotDone { Outcome: SenderOutcome.NotSent or SenderOutcome.Reverted })
         {
-            ValidatorPayment? gas = GasOf(outcome, registration.Owner, validator.Address, "register");
+            ValidatorPayment? gas = outcome is ValidatorOutcome.NotDone { Outcome: SenderOutcome.Reverted reverted }
+                ? Mined(Line(registration.Owner, validator.Address, "register"), reverted.Receipt)
+                : null;
             ImmutableArray<string> sponsors = [.. registration.Sponsors.Select(static sponsor => sponsor.Id)];
             await store.BookAsync(all => reservation.Release(
                 gas is null ? all : PaymentBook.With(all, gas with { Sponsors = sponsors }))).ConfigureAwait(false);
@@ -153,59 +155,99 @@ internal sealed class HostedValidators(
         return outcome;
     }
 
-    private Task AddAsync(ValidatorPayment payment) => store.BookAsync(all => PaymentBook.With(all, payment));
-
-    private async Task<HostedOutcome> BookExitAsync(
-        Func<Address, CancellationToken, Task<ValidatorOutcome>> exit, Address validator, string owner)
+    /// <summary>
+    /// Each transaction has a pending line before it is sent. So the repetition of a request books what a crash has
+    /// left, also on another silo.
+    /// </summary>
+    private async Task<HostedOutcome> BookAsync(
+        Address validator, string owner, string action, Func<ValidatorRegistry, Task<ValidatorOutcome>> change)
     {
-        ValidatorOutcome outcome = await exit(validator, CancellationToken.None).ConfigureAwait(false);
-        if (GasOf(outcome, owner, validator, "exit") is { } payment)
+        ValidatorOutcome outcome = await change(registry.Recording(Record)).ConfigureAwait(false);
+        L1Receipt? known = outcome switch
         {
-            await AddAsync(payment).ConfigureAwait(false);
-        }
-
-        return new HostedOutcome.Asked(outcome);
-    }
-
-    private async Task<HostedOutcome> BookWithdrawalAsync(Address validator, string owner, bool paysAnybody)
-    {
-        RegisteredValidator before;
-        try
-        {
-            before = await registry.FindAsync(validator).ConfigureAwait(false);
-        }
-        catch (L1Exception exception)
-        {
-            return new HostedOutcome.Asked(new ValidatorOutcome.Unknown(exception.Failure));
-        }
-
-        bool comesBack = before.Withdrawer == registry.Payer;
-        ValidatorOutcome outcome = comesBack || paysAnybody || before.Status == RegistrationStatus.None
-            ? await registry.WithdrawAsync(validator).ConfigureAwait(false)
-            : new ValidatorOutcome.Refused(ValidatorRefusal.PaysAnother, before, registry.Payer);
-        if (GasOf(outcome, owner, validator, "withdraw") is { } payment)
-        {
-            bool isBack = comesBack && outcome is ValidatorOutcome.Done;
-            await AddAsync(payment with { ReturnedWei = isBack ? before.Stake : default }).ConfigureAwait(false);
-        }
-
-        return new HostedOutcome.Asked(outcome);
-    }
-
-    /// <summary>The gas of a mined transaction, also of one that reverted; null where none was mined.</summary>
-    private ValidatorPayment? GasOf(ValidatorOutcome? outcome, string owner, Address validator, string action)
-    {
-        return outcome switch
-        {
-            ValidatorOutcome.Done done => Of(action, done.Receipt),
-            ValidatorOutcome.NotDone { Outcome: SenderOutcome.Reverted reverted } => Of("reverted", reverted.Receipt),
+            ValidatorOutcome.Done done => done.Receipt,
+            ValidatorOutcome.NotDone { Outcome: SenderOutcome.Reverted reverted } => reverted.Receipt,
             _ => null,
         };
+        foreach (ValidatorPayment sent in Payments.Where(IsOpen))
+        {
+            L1Receipt? receipt;
+            try
+            {
+                receipt = sent.Transaction == known?.TransactionHash
+                    ? known
+                    : await registry.FindReceiptAsync(sent.Transaction).ConfigureAwait(false);
+            }
+            catch (L1Exception exception)
+            {
+                // Such an answer is repeated, while a refusal would be the request's last one.
+                outcome = outcome is ValidatorOutcome.Refused && exception.Failure is not L1Failure.Refused
+                    ? new ValidatorOutcome.Unknown(exception.Failure)
+                    : outcome;
+                continue;
+            }
 
-        ValidatorPayment Of(string name, L1Receipt receipt) => new(
-            time.GetUtcNow(), owner, validator, name, receipt.TransactionHash,
-            receipt.EffectiveGasPrice * receipt.GasUsed, default);
+            if (receipt is not null)
+            {
+                ValidatorPayment paid = Mined(sent, receipt);
+                await store.BookAsync(all => [.. all.Select(one => IsOpen(one) && one.Transaction == paid.Transaction
+                    ? paid
+                    : one)]).ConfigureAwait(false);
+            }
+        }
+
+        // The bids that have lost against a mined one.
+        if (outcome is ValidatorOutcome.Done && Payments.Any(IsLost))
+        {
+            await store.BookAsync(all => all.RemoveAll(IsLost)).ConfigureAwait(false);
+        }
+
+        return new HostedOutcome.Asked(outcome);
+
+        bool IsLost(ValidatorPayment one) => IsOpen(one) && one.Action == action;
+
+        bool IsOpen(ValidatorPayment one) =>
+            one.Validator == validator && one is { IsPending: true, Action: not "register" };
+
+        // The sender's hook cannot wait in another way. It runs on the thread pool, once for each bid.
+        void Record(Hash256 hash)
+        {
+            ValidatorPayment line = Line(owner, validator, action) with { Transaction = hash, IsPending = true };
+            store.BookAsync(all => all.Any(one => one.Transaction == hash) ? all : all.Add(line))
+                .GetAwaiter().GetResult();
+        }
     }
+
+    private Task<HostedOutcome> BookWithdrawalAsync(Address validator, string owner, bool paysAnybody) =>
+        BookAsync(validator, owner, "withdraw", async l1 =>
+        {
+            RegisteredValidator before;
+            try
+            {
+                before = await l1.FindAsync(validator).ConfigureAwait(false);
+            }
+            catch (L1Exception exception)
+            {
+                return new ValidatorOutcome.Unknown(exception.Failure);
+            }
+
+            return before.Withdrawer == l1.Payer || paysAnybody || before.Status == RegistrationStatus.None
+                ? await l1.WithdrawAsync(validator).ConfigureAwait(false)
+                : new ValidatorOutcome.Refused(ValidatorRefusal.PaysAnother, before, l1.Payer);
+        });
+
+    private ValidatorPayment Line(string owner, Address validator, string action) =>
+        new(time.GetUtcNow(), owner, validator, action, default, default, default);
+
+    /// <summary>A line with the gas of its transaction, also of one that reverted.</summary>
+    private ValidatorPayment Mined(ValidatorPayment line, L1Receipt receipt) => line with
+    {
+        Action = receipt.Succeeded ? line.Action : "reverted",
+        Transaction = receipt.TransactionHash,
+        PaidWei = receipt.EffectiveGasPrice * receipt.GasUsed,
+        ReturnedWei = registry.ReturnedBy(receipt),
+        IsPending = false,
+    };
 
     /// <summary>A caller gives up only before its turn: what is sent must be waited for, and booked.</summary>
     private async Task<HostedOutcome> InTurnAsync(Func<Task<HostedOutcome>> change, CancellationToken cancellationToken)

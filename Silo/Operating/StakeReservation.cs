@@ -68,5 +68,5 @@ internal sealed class StakeReservation(
 
     private ValidatorPayment? FindPending(ImmutableArray<ValidatorPayment> payments) =>
         payments.LastOrDefault(payment => payment.Validator == validator && payment.Action != "reverted")
-            is { IsPending: true } last && last.Owner == registration.Owner ? last : null;
+            is { IsPending: true, Action: "register" } last && last.Owner == registration.Owner ? last : null;
 }

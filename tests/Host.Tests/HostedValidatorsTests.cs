@@ -100,6 +100,36 @@ public sealed class HostedValidatorsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_exit_and_a_withdrawal_that_are_mined_after_a_crash_are_booked_once_by_their_repetition()
+    {
+        await CrashAndRepeatAsync(hosted => hosted.ExitAsync(_validators[0], Owner, Cancel), "exit", default);
+        await _l1.AskAsync("evm_setAutomine", [true], Cancel);
+        await SkipAsync(86_400);
+        Assert.IsType<SenderOutcome.Mined>(await new RollupDeployer(Sender()).SetUpEpochAsync(_rollup, Cancel));
+        await SkipAsync(90 * 86_400);
+        await _l1.AskAsync("evm_setAutomine", [false], Cancel);
+        UInt256 stake = await Registry().GetStakeAsync(Cancel);
+        await CrashAndRepeatAsync(hosted => hosted.WithdrawAsync(_validators[0], Owner, Cancel), "withdraw", stake);
+
+        async Task CrashAndRepeatAsync(Func<HostedValidators, Task<HostedOutcome>> change, string action, UInt256 back)
+        {
+            using HostedValidators crashed = Open(Registry(TimeSpan.Zero));
+            SenderOutcome unseen = Assert.IsType<ValidatorOutcome.NotDone>(Of(await change(crashed))).Outcome;
+            Hash256 sent = Assert.IsType<SenderOutcome.NotMined>(unseen).Hash;
+            await _l1.AskAsync("evm_mine", [], Cancel);
+            L1Receipt receipt = (await _l1.Client.GetReceiptAsync(sent, Cancel))!;
+
+            using HostedValidators restarted = Open(Registry());
+            Assert.IsType<ValidatorOutcome.Refused>(Of(await change(restarted)));
+            Assert.IsType<ValidatorOutcome.Refused>(Of(await change(restarted)));
+            ValidatorPayment booked = Assert.Single(restarted.Payments, payment => payment.Action == action);
+            Assert.Equal(
+                (Owner, sent, receipt.EffectiveGasPrice * receipt.GasUsed, back, false),
+                (booked.Owner, booked.Transaction, booked.PaidWei, booked.ReturnedWei, booked.IsPending));
+        }
+    }
+
+    [Fact]
     public async Task The_gas_of_a_reverted_registration_exit_or_withdrawal_is_booked()
     {
         await RevertAsync(_hosted.RegisterAsync(Registration, Cancel));

@@ -12,6 +12,9 @@ internal static class RehearsalLeftovers
     /// <summary>Ethereum and its test networks are far longer, and no rehearsal is.</summary>
     private const ulong LeastRealBlocks = 1_000_000;
 
+    /// <summary>The start of 2026. A node of an <see cref="L1Network"/> with fewer blocks has none as new.</summary>
+    private const ulong AllWereLong = 1_767_225_600;
+
     /// <summary>The first accounts of anvil and Hardhat, whose keys everybody knows.</summary>
     internal static FrozenSet<Address> KnownAccounts { get; } = new[]
     {
@@ -22,9 +25,13 @@ internal static class RehearsalLeftovers
         "0x23618e81E3f5cdF7f54C3d65f7FBc0aBf5B21E8f", "0xa0Ee7A142d267C1f36714E4a8F75612F20a79720",
     }.Select(static text => Address.Parse(text)).ToFrozenSet();
 
-    /// <exception cref="IOException">L1 does not answer.</exception>
-    internal static async Task<bool> IsRealAsync(IL1Client l1, CancellationToken token) =>
-        (await l1.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false))?.Number >= LeastRealBlocks;
+    /// <exception cref="IOException">L1 does not answer, or has no newest block.</exception>
+    internal static async Task<bool> IsRealAsync(IL1Client l1, CancellationToken token)
+    {
+        L1Block head = await l1.GetHeadAsync(token).ConfigureAwait(false);
+        return head.Number >= LeastRealBlocks || (head.Timestamp < AllWereLong
+            && Enum.IsDefined((L1Network)await l1.GetChainIdAsync(token).ConfigureAwait(false)));
+    }
 
     /// <summary>The gate's points for a real L1.</summary>
     internal static IEnumerable<OpenPoint> Check(RollupPlan plan, Deployer deployer)
@@ -45,8 +52,10 @@ internal static class RehearsalLeftovers
         }
 
         // The folder need not exist yet.
-        string? folder = deployer.Archive;
-        while (Path.IsPathRooted(folder) && !Directory.Exists(folder))
+        string? folder = deployer.Archive is [_, ..] archive && !archive.Contains("://", StringComparison.Ordinal)
+            ? Path.GetFullPath(archive)
+            : null;
+        while (folder is not null && !Directory.Exists(folder))
         {
             folder = Path.GetDirectoryName(folder);
         }

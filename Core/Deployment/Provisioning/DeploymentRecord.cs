@@ -29,6 +29,12 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
     /// <summary>The L2's chain id, which may have been drawn; null in the record of an earlier release.</summary>
     internal ulong? ChainId { get; init; }
 
+    /// <summary>
+    /// Wei for the publisher and the keeper each, and for the prover key. They are paid before <see cref="Plan"/> is
+    /// fixed. Null in the record of an earlier release.
+    /// </summary>
+    internal (UInt256 Each, UInt256 Prover)? KeyFunds { get; init; }
+
     /// <summary>How many steps were seen mined.</summary>
     internal int MinedSteps { get; init; }
 
@@ -80,6 +86,10 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
                 ChainId = json.TryGetProperty("chainId", out JsonElement id) && id.ValueKind != JsonValueKind.Null
                     ? id.GetUInt64()
                     : null,
+                KeyFunds = json.TryGetProperty("keyFunds", out JsonElement funds)
+                    && funds.ValueKind != JsonValueKind.Null
+                        ? (UInt256.Parse(Text(funds[0])), UInt256.Parse(Text(funds[1])))
+                        : null,
                 MinedSteps = json.GetProperty("minedSteps").GetInt32(),
                 LastMined = Hash256.Parse(Text(json.GetProperty("lastMined"))),
                 Genesis = genesis.ValueKind == JsonValueKind.Null ? null : genesis.GetInt64(),
@@ -96,8 +106,8 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
                     json.TryGetProperty("blsKeys", out JsonElement keys) ? [.. keys.EnumerateArray().Select(Key)] : [],
             };
         }
-        catch (Exception exception)
-            when (exception is JsonException or FormatException or InvalidOperationException or KeyNotFoundException)
+        catch (Exception exception) when (exception is JsonException or FormatException or InvalidOperationException
+            or KeyNotFoundException or IndexOutOfRangeException)
         {
             throw new StorageException(
                 StorageFault.CorruptFile,
@@ -138,6 +148,7 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
             ["payer"] = Payer.ToString(),
             ["version"] = Version,
             ["chainId"] = ChainId,
+            ["keyFunds"] = KeyFunds is var (each, prover) ? new JsonArray($"{each}", $"{prover}") : null,
             ["minedSteps"] = MinedSteps,
             ["lastMined"] = LastMined.ToString(),
             ["genesis"] = Genesis,

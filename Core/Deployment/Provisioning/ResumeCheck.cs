@@ -1,6 +1,7 @@
 using Cloud.Deployment.Folders;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 
@@ -29,6 +30,15 @@ internal sealed class ResumeCheck(IL1Client client, string folder, DeploymentRec
         if (payer != record.Payer)
         {
             return new($"{Begun} was begun by {record.Payer}, not by {payer}.", $"Pay with that key, {OrAnew}");
+        }
+
+        // The journal knows a step by its value too, so another amount would be another payment.
+        if (record.KeyFunds is var (each, prover) && (each, prover) != (plan.KeyFunds, plan.ProverFunds))
+        {
+            return new(
+                $"{Begun} was begun with other options: keyFunds of {EtherAmount.Text(each)}, and "
+                + $"{EtherAmount.Text(prover)} for the node's prover key.",
+                $"Repeat the command that began it, {OrAnew}");
         }
 
         return record.Genesis is { } genesis && DeploymentRun.HashOf(plan, keys, genesis) != record.Plan

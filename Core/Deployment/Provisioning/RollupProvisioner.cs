@@ -169,7 +169,7 @@ public sealed class RollupProvisioner
             record = new DeploymentRecord(_l1ChainId, _payer.Address) { Version = plan.Version };
         }
 
-        record = record with { ChainId = plan.ChainId };
+        record = record with { ChainId = plan.ChainId, KeyFunds = (plan.KeyFunds, plan.ProverFunds) };
         record.Save(dataFolder);
         SendJournal journal = SendJournal.Open(Path.Combine(dataFolder, DeploymentRecord.JournalFileName), Turn);
         DeploymentRun run = new(_client, Sender(_payer, journal), Sender(keys.Keeper, journal), plan, keys, record)

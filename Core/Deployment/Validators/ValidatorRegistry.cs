@@ -7,6 +7,7 @@ using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Deployment.Validators;
@@ -17,8 +18,25 @@ namespace Cloud.Deployment.Validators;
 /// <param name="rollup">The rollup contract.</param>
 public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address rollup)
 {
+    private static readonly Hash256 StakeWithdrawn = Keccak256.Hash("StakeWithdrawn(address,address,uint256)"u8);
+
     /// <summary>Who pays.</summary>
     public Address Payer => payer.Address;
+
+    /// <inheritdoc cref="L1Request.Signed"/>
+    private Action<Hash256>? Signed { get; init; }
+
+    /// <summary>The same registry, which sends no exit or withdrawal before it has handed over its hash.</summary>
+    internal ValidatorRegistry Recording(Action<Hash256> signed) => new(client, payer, rollup) { Signed = signed };
+
+    /// <summary>Null while the transaction is not mined.</summary>
+    internal Task<L1Receipt?> FindReceiptAsync(Hash256 transaction) => client.GetReceiptAsync(transaction);
+
+    /// <summary>The stake that a transaction has paid to the payer, in wei.</summary>
+    internal UInt256 ReturnedBy(L1Receipt receipt) => receipt.Logs
+        .Where(log => log.Address == rollup && log.Topics is [var topic, _, var withdrawer] && topic == StakeWithdrawn
+            && new AbiReader(withdrawer.ToArray()).Address() == Payer)
+        .Select(static log => new AbiReader(log.Data.Span).UInt256()).FirstOrDefault();
 
     /// <summary>Reads a validator.</summary>
     /// <param name="validator">Its address.</param>
@@ -148,7 +166,7 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
         CancellationToken cancellationToken)
     {
         // An exit that is still pending would not be counted below.
-        L1Request request = new(rollup, call);
+        L1Request request = new(rollup, call) { Signed = Signed };
         if (needsSpare && await payer.SettleBeforeAsync(request, cancellationToken).ConfigureAwait(false) is { } busy)
         {
             return new ValidatorOutcome.NotDone(busy);

@@ -96,7 +96,7 @@ public sealed class GuestNodeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_pending_payment_of_an_abandoned_join_is_replaced_and_pays_nobody()
+    public async Task The_pending_payment_of_a_stopped_join_is_replaced_and_made_once_after_the_next_start()
     {
         ulong nonce = await NonceAsync(BlockTag.Latest);
         GuestNode guest = await StopAtPaymentAsync(1);
@@ -116,6 +116,20 @@ public sealed class GuestNodeTests : IAsyncLifetime
         Assert.Equal((nonce + 1, nonce + 1), (await NonceAsync(BlockTag.Latest), await NonceAsync(BlockTag.Pending)));
         Address unpaid = _keys.Publisher.Address;
         Assert.True((await Chain.Client.GetBalanceAsync(unpaid, BlockTag.Latest, _token)).IsZero);
+
+        // A reorganisation could still bring the replaced payment back.
+        await AskAsync("anvil_setNextBlockBaseFeePerGas", "0x1");
+        await Chain.MineAsync(_token);
+        await AskAsync("evm_setAutomine", true);
+        guest = await OpenAsync();
+        Task<bool> step = guest.StepAsync(hasCaughtUp: true, _token);
+        await MineUntilAsync(() => Task.FromResult(step.IsCompleted));
+        Assert.False(await step);
+        Assert.Equal((null, nonce + 1), (StakeOrder.Load(_folder)!.Failure, await NonceAsync(BlockTag.Pending)));
+
+        await MineUntilAsync(() => guest.StepAsync(hasCaughtUp: true, _token));
+        Assert.Equal(nonce + 5, await NonceAsync(BlockTag.Pending));
+        Assert.Equal((UInt256)Ether, await Chain.Client.GetBalanceAsync(unpaid, BlockTag.Latest, _token));
 
         async Task MineDearBlockAsync()
         {

@@ -5,9 +5,11 @@ using Cloud.Cli.Sites;
 using Cloud.Deployment.Descriptions;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
+using Cloud.Harness;
 using Cloud.L1.Keys;
 using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
+using Cloud.Testing.L1;
 using Spectre.Console;
 
 namespace Cloud.Host.Tests.Operating;
@@ -103,6 +105,40 @@ public sealed class PlanFileTests : IDisposable
         Assert.Null(PartyFolders.FindRisk(site, 1));
 
         void Hand(string party) => Directory.Delete(Path.Combine(site.Parties, party), recursive: true);
+    }
+
+    [Fact]
+    [Trait("Category", "EndToEnd")]
+    public async Task A_deployment_and_its_dry_run_refuse_while_the_provers_keys_are_on_this_machine()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await using AnvilProcess l1 = await AnvilProcess.StartAsync(["--chain-id", "1"], token);
+        string archive = Directory.CreateDirectory($"/dev/shm/{Path.GetFileName(_folder)}").FullName;
+        try
+        {
+            string answers = $"bakery\nmainnet\n{Owner}\n{archive}\n\n";
+            Assert.Equal(0, InitCommand.Run(TerminalWith(answers), new(PlanFile, RollupDescription.Empty)));
+            foreach (string option in (string[])["--dry-run", "--yes"])
+            {
+                (int code, string errors) = await DeployAsync(option);
+                Assert.Equal(2, code);
+                Assert.Contains("are enough for a proof", errors, StringComparison.Ordinal);
+            }
+
+            Directory.Move(Path.Combine(_folder, "parties"), Path.Combine(_folder, "elsewhere"));
+            Assert.Equal(0, (await DeployAsync("--dry-run")).Code);
+        }
+        finally
+        {
+            Directory.Delete(archive, recursive: true);
+        }
+
+        async Task<(int Code, string Errors)> DeployAsync(string option)
+        {
+            (int code, _, string errors) =
+                await Launch.Cloud("deploy", "--config", PlanFile, "--l1", $"{l1.Address}", option).RunAsync(token);
+            return (code, errors);
+        }
     }
 
     [Fact]

@@ -1,4 +1,8 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Cloud.Deployment.Plans;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo.Rollups;
@@ -28,7 +32,24 @@ public sealed class PublicGateTests
         Deployer paid = real with { Keys = new(default, [anvils]) };
         Assert.Equal("known-keys", Assert.Single(PublicGate.Check(Safe, paid)).Name);
         Assert.Equal("archive", Assert.Single(PublicGate.Check(Safe, real with { Archive = "/dev/shm/a/b" })).Name);
+        Deployer relative = real with { Archive = Path.GetRelativePath(".", "/dev/shm/a/b") };
+        Assert.Equal("archive", Assert.Single(PublicGate.Check(Safe, relative)).Name);
     }
+
+    [Theory]
+    [Trait("Category", "EndToEnd")]
+    [InlineData("560048", "1750000000", true)]
+    [InlineData("560048", "1800000000", false)]
+    [InlineData("424242", "1750000000", false)]
+    public async Task A_real_network_that_is_still_syncing_is_no_rehearsal(string chain, string time, bool isReal)
+    {
+        await using Anvil l1 = await Anvil.StartAsync("--chain-id", chain, "--timestamp", time);
+        Assert.Equal(isReal, await RehearsalLeftovers.IsRealAsync(l1.Client, TestContext.Current.CancellationToken));
+    }
+
+    [Fact]
+    public Task An_L1_without_a_newest_block_is_an_error() => Assert.ThrowsAsync<L1Exception>(
+        () => RehearsalLeftovers.IsRealAsync(new L1Client(new NoBlocks()), TestContext.Current.CancellationToken));
 
     [Fact]
     public void The_default_plan_has_no_open_point_on_a_development_chain_and_all_at_once_elsewhere()
@@ -84,4 +105,13 @@ public sealed class PublicGateTests
 
     private static IEnumerable<string> Open(RollupSafeguards safeguards) =>
         PublicGate.Check(Safe with { Safeguards = safeguards }, Node).Select(static point => point.Name);
+
+    private sealed class NoBlocks : IJsonRpc
+    {
+        public string Endpoint => "L1";
+
+        public Task<JsonElement> CallAsync(
+            string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
+            Task.FromResult(JsonElement.Parse("null"));
+    }
 }

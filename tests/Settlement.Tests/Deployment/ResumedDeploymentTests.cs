@@ -227,6 +227,19 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Other_key_funds_are_refused_after_the_first_payment_and_fund_no_key_twice()
+    {
+        Wire killed = new(_anvil, _folder.Path) { Kill = Kill.AfterMining };
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => DeployAsync(killed));
+
+        ProvisioningOutcome outcome = await DeployAsync(plan: Plan with { KeyFunds = Ether });
+
+        Assert.Equal(Plan.KeyFunds, await BalanceAsync(_keys.Publisher.Address));
+        Assert.Contains("10 ETH", Assert.IsType<ProvisioningOutcome.Failed>(outcome).What, StringComparison.Ordinal);
+        await AssertWholeAsync(await DeployAsync());
+    }
+
+    [Fact]
     public async Task A_mined_step_whose_journal_entry_or_receipt_is_missing_is_not_sent_again()
     {
         await StopBeforeAsync("registering validator 2");
