@@ -125,7 +125,9 @@ public static class GatewayExtensions
 
         MapFlashblocks(application);
         services.GetRequiredService<StatusEndpoints>().Map(application);
-        services.GetRequiredService<OperatorEndpoints>().Map(application);
+        OperatorEndpoints operators = services.GetRequiredService<OperatorEndpoints>();
+        operators.Map(application);
+        services.GetServices<IGatewayModule>().ToList().ForEach(module => module.Map(application, operators));
 
         // Wallets connect to the root, where a browser gets the dashboard.
         application.Use((context, next) => context.WebSockets.IsWebSocketRequest && context.Request.Path == "/" ? webSocket.HandleAsync(context) : next(context));
@@ -296,6 +298,7 @@ public static class GatewayExtensions
                 chain, waiters, options, time, services.GetRequiredService<AdmissionGate>(),
                 services.GetRequiredService<Spans>()).All(),
             .. new SubscriptionMethods(services.GetRequiredService<SubscriptionHub>(), options, memory).All(),
+            .. services.GetServices<IGatewayModule>().SelectMany(static module => module.Methods()),
         ];
         return new RpcMethodTable(methods.Select(standing.Guard).Select(provers.Guard), seals.EnterAsync);
     }

@@ -64,6 +64,12 @@ const parts = {
     predeploy('The CREATE2 deployer', '@safe-global/safe-singleton-factory'),
     predeploy('Multicall3', '@eth-optimism/contracts-bedrock'),
     predeploy('Permit2', '@uniswap/uniswapx-sdk'),
+    {
+      title: entryPoint('0.8').title.replace('EntryPoint 0.8', 'Simple7702Account'),
+      source: 'https://github.com/eth-infinitism/account-abstraction, and accounts/ in that package',
+      texts: terms('MIT', 'Copyright the authors of eth-infinitism/account-abstraction'),
+    },
+    openZeppelin('Simple7702Account'),
   ],
   GplContracts: () => [
     {

@@ -15,6 +15,9 @@ internal sealed record TenantArchive(
     /// <summary>The books. Files of earlier releases have none.</summary>
     public Copy<RollupBooks> Books { get; init; } = new(0, RollupBooks.Empty);
 
+    /// <summary>The budgets for gas. Files of earlier releases have none.</summary>
+    public Copy<SponsorBook> Sponsor { get; init; } = new(0, SponsorBook.Empty);
+
     /// <summary>The webhooks, in the place of those of <see cref="Config"/>; null if they are not encrypted.</summary>
     public SealedHooks? SealedHooks { get; init; }
 
@@ -52,6 +55,7 @@ internal sealed record TenantArchive(
             [.. pages])
         {
             Books = await CopyAsync<RollupBooks>(),
+            Sponsor = await CopyAsync<SponsorBook>(),
         };
 
         async Task<Copy<T>> CopyAsync<T>()
@@ -67,12 +71,13 @@ internal sealed record TenantArchive(
     public static TenantArchive Parse(string json) =>
         JsonSerializer.Deserialize<TenantArchive>(json, Json) is
         { Config.State: not null, Usage.State: not null, Audit.State: not null, Queue.State: not null } archive
-        && archive.Books.State is not null
+        && archive.Books.State is not null && archive.Sponsor.State is not null
             ? archive
             : throw new JsonException("A part is missing.");
 
     /// <summary>How many changes all its parts have had.</summary>
-    public long Changes() => Config.Version + Usage.Version + Audit.Version + Queue.Version + Books.Version;
+    public long Changes() =>
+        Config.Version + Usage.Version + Audit.Version + Queue.Version + Books.Version + Sponsor.Version;
 
     /// <summary>Puts into a store each part that is newer here. Repeating it changes nothing.</summary>
     public async Task RestoreAsync(ITenantStore store, CancellationToken token)
@@ -86,7 +91,8 @@ internal sealed record TenantArchive(
         }
 
         // The keys come last, so that none works without its usage.
-        RestorePart[] parts = [Books.Restore(), Queue.Restore(), Audit.Restore(), Usage.Restore(), Config.Restore()];
+        RestorePart[] parts =
+            [Sponsor.Restore(), Books.Restore(), Queue.Restore(), Audit.Restore(), Usage.Restore(), Config.Restore()];
         foreach (RestorePart part in parts)
         {
             await store.ExecuteAsync(part, token);

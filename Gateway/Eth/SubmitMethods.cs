@@ -40,7 +40,8 @@ internal sealed class SubmitMethods(
         new("base_transactionStatus", 1, GetPoolStatus),
     ];
 
-    private static RpcError? ErrorOf(SubmitOutcome? outcome) => outcome switch
+    /// <summary>Null for a transaction that was accepted.</summary>
+    internal static RpcError? ErrorOf(SubmitOutcome? outcome) => outcome switch
     {
         null => RpcError.Server("the rollup is being moved or removed and accepts no transactions; try again later"),
         SubmitOutcome.Accepted => null,

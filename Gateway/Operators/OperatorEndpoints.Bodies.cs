@@ -26,7 +26,7 @@ internal sealed partial class OperatorEndpoints
     /// <param name="expected">What is expected, as the subject of a sentence.</param>
     /// <param name="request">The request.</param>
     /// <param name="refusal">Why there is none.</param>
-    private static bool TryParse<TRequest>(
+    internal static bool TryParse<TRequest>(
         byte[]? body,
         string expected,
         [NotNullWhen(true)] out TRequest? request,

@@ -100,7 +100,8 @@ internal sealed partial class OperatorEndpoints(
         application.MapGet($"{Root}/audit", Guarded(ApiScope.OperatorRead, null, AuditAsync));
     }
 
-    private RequestDelegate Guarded(
+    /// <summary>A route that needs one of some scopes. One that changes something names an action.</summary>
+    internal RequestDelegate Guarded(
         ApiScope scope, string? action, Func<HttpContext, Task<object>> answer, bool pays = false,
         int maxBody = MaxBody) => context => GuardAsync(context, scope, action, answer, pays, maxBody);
 

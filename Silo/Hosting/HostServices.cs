@@ -7,6 +7,7 @@ using Cloud.Duties;
 using Cloud.Gateway;
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Operators;
+using Cloud.Gateway.Sponsoring;
 using Cloud.Gateway.Status;
 using Cloud.Grains.Interfaces;
 using Cloud.L1.Sending;
@@ -73,6 +74,7 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
             Parts.Deployment.L1ChainId.ToString(CultureInfo.InvariantCulture);
         _ = RoleChoice.ServesUsers(silo)
             ? services.AddGateway(builder.Configuration).AddTenantFiles()
+                .AddSponsoring(options.KeyPassword, !RollupPlan.IsDevelopmentChain(Parts.Deployment.L1ChainId))
             : services.AddMetricsExport().AddAlarms();
         services.AddHealthChecks().AddCheck<NodeHealthCheck>("silo", tags: [HealthEndpoints.ReadyTag]);
         AddWatches(services);

@@ -15,6 +15,8 @@ const creation = {
   factory: find('@safe-global/safe-singleton-factory/artifacts/1/deployment.json', /8080b853([0-9a-f]{166})/),
   permit2: find(
     '@uniswap/uniswapx-sdk/dist/esm/src/contracts/factories/Permit2__factory.js', /_bytecode =\s*"0x([0-9a-f]+)"/),
+  // Its sources are under the MIT licence, unlike the EntryPoint's.
+  account7702: find('account-abstraction-0.8/artifacts/Simple7702Account.json', artifact),
 };
 const gpl = {
   weth: find('canonical-weth/build/contracts/WETH9.json', artifact),

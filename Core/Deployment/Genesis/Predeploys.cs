@@ -34,6 +34,9 @@ public static class Predeploys
 
     private static readonly JsonNode Code = Load(typeof(Predeploys).Assembly);
 
+    /// <summary>The code to which viem delegates an ordinary account, so that it can send user operations.</summary>
+    internal const string Account7702 = "0xe6Cae83BdE06E4c305530e199D7217f42808555B";
+
     /// <summary>Created through the CREATE2 deployer with their makers' salts, as on Ethereum.</summary>
     private static readonly (string Name, string Salt, string Address)[] Salted =
     [
@@ -45,6 +48,7 @@ public static class Predeploys
             "0x0000000071727De22E5E9d8BAf0edAc6f37da032"),
         ("entryPoint08", "0x0a59dbff790c23c976a548690c27297883cc66b4c67024f9117b0238995e35e9",
             "0x4337084D9E255Ff0702461CF8895CE9E3b5Ff108"),
+        ("account7702", "0x0000000000000000000000000000000000000000000000000000000000000000", Account7702),
     ];
 
     private static readonly Address Weth = Address.Parse("0x4200000000000000000000000000000000000006");

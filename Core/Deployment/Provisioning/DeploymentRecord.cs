@@ -53,6 +53,9 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
     /// </summary>
     internal bool FillsReserved { get; init; } = true;
 
+    /// <summary>The same for the predeploy Simple7702Account.</summary>
+    internal bool HasAccount7702 { get; init; } = true;
+
     /// <summary>
     /// Hash of the parameters, keys and deposits that were fixed together with <see cref="Genesis"/>.
     /// </summary>
@@ -99,6 +102,8 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
                         : null,
                 FillsReserved = genesis.ValueKind == JsonValueKind.Null
                     || (json.TryGetProperty("fillsReserved", out JsonElement fills) && fills.GetBoolean()),
+                HasAccount7702 = genesis.ValueKind == JsonValueKind.Null
+                    || (json.TryGetProperty("hasAccount7702", out JsonElement has) && has.GetBoolean()),
                 Plan = Hash256.Parse(Text(json.GetProperty("plan"))),
                 Registrations = [.. json.GetProperty("registrations").EnumerateArray().Select(Text)
                     .Select(hex => Bytes.FromHex(hex))],
@@ -154,6 +159,7 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
             ["genesis"] = Genesis,
             ["initialBaseFee"] = InitialBaseFee,
             ["fillsReserved"] = FillsReserved,
+            ["hasAccount7702"] = HasAccount7702,
             ["plan"] = Plan.ToString(),
             ["registrations"] = new JsonArray([.. Registrations.Select(call => JsonValue.Create(call.ToString()))]),
             ["blsKeys"] = new JsonArray([.. BlsKeys.Select(static key => JsonValue.Create(Hex.Encode(key.Encode())))]),

@@ -225,6 +225,7 @@ public sealed class RollupProvisioner
             new GenesisAccount(Withdrawal.MessagePasser, UInt256.Zero, 1, ContractArtifact.MessagePasser.Code),
             VaultContract.InGenesis(treasury),
             .. (plan.WithPredeploys ? Predeploys.Create(plan.ChainId) : [])
+                .Where(one => record?.HasAccount7702 != false || one.Address != Address.Parse(Predeploys.Account7702))
                 .ExceptBy(plan.Accounts.Select(account => account.Address), account => account.Address),
         ];
         return plan.Capacity.ApplyTo(new GenesisConfig

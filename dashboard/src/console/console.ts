@@ -16,6 +16,7 @@ import { overviewPage } from './overview.js';
 import type { Context, Page } from './page.js';
 import { field, form, notice } from './parts.js';
 import { rollupsPage } from './rollups.js';
+import { sponsorPage } from './sponsor.js';
 import { usagePage } from './usage.js';
 import { validatorsPage } from './validators.js';
 import { webhooksPage } from './webhooks.js';
@@ -29,6 +30,7 @@ const sections = new Map<string, [string, (context: Context) => Page, string[] |
   ['overview', ['Overview', overviewPage, null]],
   ['keys', ['API keys', keysPage, readers]],
   ['usage', ['Usage', usagePage, readers]],
+  ['sponsor', ['Sponsored gas', sponsorPage, readers]],
   ['webhooks', ['Webhooks', webhooksPage, [...readers, 'webhooks']]],
   ['validators', ['Validators', validatorsPage, [...readers, 'validators']]],
 ]);

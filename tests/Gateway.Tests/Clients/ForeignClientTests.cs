@@ -22,6 +22,10 @@ public sealed class ForeignClientTests
     public Task Viem_works() => RunAsync("viem");
 
     [Fact]
+    public Task Viem_sends_sponsored_operations() =>
+        RunAsync("sponsored", static async () => await Sponsoring.SponsoringTests.Chain.OpenAsync(TimeProvider.System));
+
+    [Fact]
     public Task Ethers_works() => RunAsync("ethers");
 
     [Fact]
@@ -87,7 +91,7 @@ public sealed class ForeignClientTests
         return RunAsync(folder, client, cloud.RpcUrl, cloud.WebSocketUrl, cloud.ChainId, keys, Task.Delay(Timeout.Infinite, limit), limit);
     }
 
-    private static async Task RunAsync(string client)
+    private static async Task RunAsync(string client, Func<Task<TestChain>>? start = null)
     {
         if (FindFolder() is not { } folder)
         {
@@ -97,14 +101,14 @@ public sealed class ForeignClientTests
 
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         limit.CancelAfter(Limit);
-        if (Environment.GetEnvironmentVariable("GATEWAY_CLIENTS_ON") == "cloud")
+        if (Environment.GetEnvironmentVariable("GATEWAY_CLIENTS_ON") == "cloud" && start is null)
         {
             await using PreconfCloud cloud = await Realistic.StartAsync(new(), limit.Token);
             await RunAsync(client, cloud, limit.Token);
             return;
         }
 
-        await using TestChain chain = await TestChain.StartAsync(TimeProvider.System);
+        await using TestChain chain = await (start?.Invoke() ?? TestChain.StartAsync(TimeProvider.System));
         using CancellationTokenSource stop = new();
         Task building = chain.RunAsync(stop.Token);
         Uri webSocket = new UriBuilder(chain.Address) { Scheme = "ws", Path = "/ws" }.Uri;

@@ -7,6 +7,7 @@ using Cloud.Deployment.Genesis;
 using Cloud.Duties.Memory;
 using Cloud.Execution.Processing;
 using Cloud.Gateway.Http;
+using Cloud.Gateway.Sponsoring;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
@@ -157,7 +158,7 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
         builder.Logging.SetMinimumLevel(LogLevel.Error);
         builder.Services.AddSingleton(chain.Node);
         configure?.Invoke(builder);
-        builder.Services.AddGateway(builder.Configuration);
+        builder.Services.AddGateway(builder.Configuration).AddSponsoring();
         chain._application = builder.Build();
         chain._application.MapGateway();
         await chain._application.StartAsync(Token);

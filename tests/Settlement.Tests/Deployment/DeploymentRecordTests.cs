@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Provisioning;
 using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
@@ -19,7 +20,7 @@ public sealed class DeploymentRecordTests : IDisposable
 
         string file = Path.Combine(_folder, DeploymentRecord.FileName);
         JsonObject earlier = JsonNode.Parse(File.ReadAllText(file))!.AsObject();
-        Assert.True(earlier.Remove("fillsReserved"));
+        Assert.True(earlier.Remove("fillsReserved") && earlier.Remove("hasAccount7702"));
         File.WriteAllText(file, earlier.ToJsonString());
         Assert.True(HasCodeAtBridge(), "No contract can hold the hash of block 0 before its time is fixed.");
 
@@ -30,14 +31,20 @@ public sealed class DeploymentRecordTests : IDisposable
         DeploymentRecord.Load(_folder)!.Save(_folder);
         Assert.False(HasCodeAtBridge());
 
-        bool HasCodeAtBridge() => RollupProvisioner
-            .GenesisOf(
-                new RollupPlan { WithPredeploys = false },
-                default,
-                default,
-                DateTimeOffset.UnixEpoch.AddDays(365),
-                DeploymentRecord.Load(_folder))
-            .Accounts.Any(static account => account.Address == Bridge);
+        // The 7702 account has come later still, so block 0 has both or neither here.
+        bool HasCodeAtBridge()
+        {
+            Address[] all =
+            [
+                .. RollupProvisioner
+                    .GenesisOf(new(), default, default, DateTimeOffset.UnixEpoch.AddDays(365), Record())
+                    .Accounts.Select(static account => account.Address),
+            ];
+            Assert.Equal(all.Contains(Bridge), all.Contains(Address.Parse(Predeploys.Account7702)));
+            return all.Contains(Bridge);
+        }
+
+        DeploymentRecord? Record() => DeploymentRecord.Load(_folder);
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

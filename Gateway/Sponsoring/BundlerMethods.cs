@@ -1,0 +1,204 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using Cloud.Execution.Blocks;
+using Cloud.Execution.Processing;
+using Cloud.Gateway.Eth;
+using Cloud.Gateway.JsonRpc;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+using Cloud.Replica.Views;
+using Cloud.Tenants;
+using NodeTag = Cloud.Replica.Views.BlockTag;
+
+namespace Cloud.Gateway.Sponsoring;
+
+/// <summary>The bundler methods of ERC-4337, for operations that an API key pays for.</summary>
+internal sealed class BundlerMethods(ChainReader chain, CallGate gate, Sponsor sponsor) : IGatewayModule
+{
+    /// <summary>How far back an operation is searched.</summary>
+    private const ulong SearchedBlocks = 2_000;
+
+    /// <summary>0.8 and 0.7, which encode an operation alike.</summary>
+    private static readonly ImmutableArray<Address> EntryPoints =
+    [
+        Address.Parse("0x4337084D9E255Ff0702461CF8895CE9E3b5Ff108"),
+        Address.Parse("0x0000000071727De22E5E9d8BAf0edAc6f37da032"),
+    ];
+
+    private readonly CallScenes _scenes = new(chain);
+
+    private IEnumerable<Address> Deployed => EntryPoints.Where(address =>
+        chain.View.FindState(NodeTag.Latest) is { } state && state.TryGetAccount(address, out var account)
+        && account.CodeHash != Keccak256.OfEmpty);
+
+    /// <inheritdoc/>
+    public IEnumerable<RpcMethod> Methods() =>
+    [
+        new("eth_supportedEntryPoints", 0, WriteEntryPoints),
+        Method("eth_estimateUserOperationGas", 2, 40, call => WithOperationAsync(call, EstimateAsync)),
+        Method("eth_sendUserOperation", 2, 40, call => WithOperationAsync(call, SendAsync)),
+        Method("eth_getUserOperationReceipt", 1, 10, call => FindAsync(call, WriteReceipt)),
+        Method("eth_getUserOperationByHash", 1, 10, call => FindAsync(call, WriteOperation)),
+    ];
+
+    private static RpcMethod Method(string name, int parameters, int cost, RpcHandler handler) =>
+        new(name, parameters, async call =>
+        {
+            try
+            {
+                return await handler(call);
+            }
+            catch (TenantStoreException failure)
+            {
+                return RpcError.Server($"{failure.Message} Send the same request again.");
+            }
+        })
+        {
+            Cost = cost,
+            Duration = RpcDuration.Call,
+        };
+
+    private static void WriteReceipt(Utf8JsonWriter writer, Hash256 hash, Address entryPoint, TransactionView mined)
+    {
+        OperationEvent ending = OperationEvent.Find(mined.Receipt.Logs, entryPoint, hash)!;
+        BlockView block = mined.Block;
+        writer.WriteStartObject();
+        writer.WriteHash("userOpHash"u8, hash);
+        writer.WriteAddress("entryPoint"u8, entryPoint);
+        writer.WriteAddress("sender"u8, ending.Sender);
+        writer.WriteQuantity("nonce"u8, ending.Nonce);
+        writer.WriteQuantity("actualGasCost"u8, ending.GasCost);
+        writer.WriteQuantity("actualGasUsed"u8, ending.GasUsed);
+        writer.WriteBoolean("success"u8, ending.Succeeded);
+        writer.WriteHex("reason"u8, ending.Reason.Span);
+        writer.WriteStartArray("logs"u8);
+        for (int i = ending.Logs.From, first = BlockJson.FirstLogOf(block, mined.Index); i < ending.Logs.To; i++)
+        {
+            BlockJson.WriteLog(
+                writer, mined.Receipt.Logs[i], block.Number, block.IsPending ? default : block.Hash,
+                block.Header.Timestamp, mined.Transaction.Hash, mined.Index, first + i, isRemoved: false);
+        }
+
+        writer.WriteEndArray();
+        writer.WritePropertyName("receipt"u8);
+        BlockJson.WriteReceipt(writer, block, mined.Index);
+        writer.WriteEndObject();
+    }
+
+    private static void WriteOperation(Utf8JsonWriter writer, Hash256 hash, Address entryPoint, TransactionView mined)
+    {
+        if (!mined.Transaction.TryGetSender(out Address payer)
+            || UserOperation.Of(mined.Transaction, payer) is not { } one)
+        {
+            writer.WriteNullValue();
+            return;
+        }
+
+        writer.WriteStartObject();
+        writer.WritePropertyName("userOperation"u8);
+        one.Write(writer);
+        writer.WriteAddress("entryPoint"u8, entryPoint);
+        writer.WriteQuantity("blockNumber"u8, mined.Block.Number);
+        writer.WriteHashOrNull("blockHash"u8, mined.Block.IsPending ? null : mined.Block.Hash);
+        writer.WriteHash("transactionHash"u8, mined.Transaction.Hash);
+        writer.WriteEndObject();
+    }
+
+    private ValueTask<RpcError?> WriteEntryPoints(RpcCall call)
+    {
+        call.Result.WriteStartArray();
+        Deployed.ToList().ForEach(address => call.Result.WriteAddress(address));
+        call.Result.WriteEndArray();
+        return default;
+    }
+
+    private async ValueTask<RpcError?> WithOperationAsync(RpcCall call, Func<Request, ValueTask<RpcError?>> answer)
+    {
+        UserOperation operation = UserOperation.Read(call.Parameters);
+        if (!Deployed.Contains(operation.EntryPoint))
+        {
+            call.Parameters.Refuse(1, "eth_supportedEntryPoints does not list this EntryPoint");
+        }
+
+        if (call.Parameters.Error is { } error)
+        {
+            return error;
+        }
+
+        string? name = call.Session.Client.ApiKey?.Id;
+        SponsorBook book = name is null ? SponsorBook.Empty : await sponsor.ReadAsync(call.Cancellation);
+        if (book.Find(name) is not { } key)
+        {
+            return new(BundlerErrorCode.NotSponsored, "the request has no API key with a budget for gas");
+        }
+
+        Address payer = Address.Parse(book.Account!);
+        return _scenes.Find(new(chain.View, null), BlockReference.Pending, out Scene scene)
+            ?? await answer(new(call, key, execution => new(execution, scene, operation, payer)));
+    }
+
+    private ValueTask<RpcError?> EstimateAsync(Request request) => gate.RunAsync(
+        execution =>
+        {
+            RpcError? refusal = request.Trial(execution).Estimate(out ulong verification, out ulong call);
+            Utf8JsonWriter writer = request.Call.Result;
+            writer.WriteStartObject();
+
+            // It repays a bundler for its transaction, and a sponsor is repaid nothing.
+            writer.WriteQuantity("preVerificationGas"u8, 0);
+            writer.WriteQuantity("verificationGasLimit"u8, verification);
+            writer.WriteQuantity("callGasLimit"u8, call);
+            writer.WriteEndObject();
+            return refusal;
+        },
+        request.Call);
+
+    private async ValueTask<RpcError?> SendAsync(Request request)
+    {
+        (Hash256 hash, TransactionFields fields, RpcError? failure) = (default, new(), null);
+        RpcError? refusal = await gate.RunAsync(
+            execution =>
+            {
+                RpcError? unknown = request.Trial(execution).FindHash(out hash);
+                failure = unknown ?? request.Trial(execution).Check(request.Key.Contracts, out fields);
+                return unknown;
+            },
+            request.Call);
+        refusal ??= await sponsor.PayAsync(request.Key.Key, hash, fields, failure, request.Call.Cancellation);
+        request.Call.Result.WriteHash(hash);
+        return refusal;
+    }
+
+    private async ValueTask<RpcError?> FindAsync(
+        RpcCall call, Action<Utf8JsonWriter, Hash256, Address, TransactionView> write)
+    {
+        Hash256 hash = call.Parameters.Hash(0);
+        if (call.Parameters.Error is { } error)
+        {
+            return error;
+        }
+
+        ReplicaView view = chain.View;
+        ulong newest = view.NumberOf(NodeTag.Pending);
+        ulong from = Math.Max(view.Oldest, newest - Math.Min(newest, SearchedBlocks));
+        LogFilter filter = new(EntryPoints, [[OperationEvent.Topic], [hash]]);
+        if (view.FindLogs(filter, from, newest, 1, call.Cancellation) is LogSearch.Found { Logs: [var log] }
+            && view.FindTransaction(log.TransactionHash) is { } mined)
+        {
+            write(call.Result, hash, log.Log.Address, mined);
+            return null;
+        }
+
+        // The EntryPoint logs nothing of an operation that it rejects, so its client would wait in vain.
+        SponsorBook book =
+            call.Session.Client.ApiKey is null ? SponsorBook.Empty : await sponsor.ReadAsync(call.Cancellation);
+        call.Result.WriteNullValue();
+        return book.Claims.LastOrDefault(claim => claim.Operation == $"{hash}") is { Transaction: var sent }
+            && view.FindTransaction(Hash256.Parse(sent)) is { Receipt.Succeeded: false }
+                ? new(BundlerErrorCode.Rejected, $"the operation failed after its simulation: {sent} reverted", sent)
+                : null;
+    }
+
+    private sealed record Request(RpcCall Call, Sponsorship Key, Func<BlockExecution, OperationTrial> Trial);
+}
