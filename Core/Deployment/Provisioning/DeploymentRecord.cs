@@ -29,6 +29,12 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
     /// <summary>The L2's chain id, which may have been drawn; null in the record of an earlier release.</summary>
     internal ulong? ChainId { get; init; }
 
+    /// <summary>
+    /// Wei for the publisher and the keeper each, and for the prover key. They are paid before <see cref="Plan"/> is
+    /// fixed. Null in the record of an earlier release.
+    /// </summary>
+    internal (UInt256 Each, UInt256 Prover)? KeyFunds { get; init; }
+
     /// <summary>How many steps were seen mined.</summary>
     internal int MinedSteps { get; init; }
 
@@ -46,6 +52,9 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
     /// began may have paid for contracts that hold the hash of a block without it.
     /// </summary>
     internal bool FillsReserved { get; init; } = true;
+
+    /// <summary>The same for the predeploy Simple7702Account.</summary>
+    internal bool HasAccount7702 { get; init; } = true;
 
     /// <summary>
     /// Hash of the parameters, keys and deposits that were fixed together with <see cref="Genesis"/>.
@@ -80,6 +89,10 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
                 ChainId = json.TryGetProperty("chainId", out JsonElement id) && id.ValueKind != JsonValueKind.Null
                     ? id.GetUInt64()
                     : null,
+                KeyFunds = json.TryGetProperty("keyFunds", out JsonElement funds)
+                    && funds.ValueKind != JsonValueKind.Null
+                        ? (UInt256.Parse(Text(funds[0])), UInt256.Parse(Text(funds[1])))
+                        : null,
                 MinedSteps = json.GetProperty("minedSteps").GetInt32(),
                 LastMined = Hash256.Parse(Text(json.GetProperty("lastMined"))),
                 Genesis = genesis.ValueKind == JsonValueKind.Null ? null : genesis.GetInt64(),
@@ -89,6 +102,8 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
                         : null,
                 FillsReserved = genesis.ValueKind == JsonValueKind.Null
                     || (json.TryGetProperty("fillsReserved", out JsonElement fills) && fills.GetBoolean()),
+                HasAccount7702 = genesis.ValueKind == JsonValueKind.Null
+                    || (json.TryGetProperty("hasAccount7702", out JsonElement has) && has.GetBoolean()),
                 Plan = Hash256.Parse(Text(json.GetProperty("plan"))),
                 Registrations = [.. json.GetProperty("registrations").EnumerateArray().Select(Text)
                     .Select(hex => Bytes.FromHex(hex))],
@@ -96,8 +111,8 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
                     json.TryGetProperty("blsKeys", out JsonElement keys) ? [.. keys.EnumerateArray().Select(Key)] : [],
             };
         }
-        catch (Exception exception)
-            when (exception is JsonException or FormatException or InvalidOperationException or KeyNotFoundException)
+        catch (Exception exception) when (exception is JsonException or FormatException or InvalidOperationException
+            or KeyNotFoundException or IndexOutOfRangeException)
         {
             throw new StorageException(
                 StorageFault.CorruptFile,
@@ -138,11 +153,13 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
             ["payer"] = Payer.ToString(),
             ["version"] = Version,
             ["chainId"] = ChainId,
+            ["keyFunds"] = KeyFunds is var (each, prover) ? new JsonArray($"{each}", $"{prover}") : null,
             ["minedSteps"] = MinedSteps,
             ["lastMined"] = LastMined.ToString(),
             ["genesis"] = Genesis,
             ["initialBaseFee"] = InitialBaseFee,
             ["fillsReserved"] = FillsReserved,
+            ["hasAccount7702"] = HasAccount7702,
             ["plan"] = Plan.ToString(),
             ["registrations"] = new JsonArray([.. Registrations.Select(call => JsonValue.Create(call.ToString()))]),
             ["blsKeys"] = new JsonArray([.. BlsKeys.Select(static key => JsonValue.Create(Hex.Encode(key.Encode())))]),

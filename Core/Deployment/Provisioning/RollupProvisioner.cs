@@ -169,7 +169,7 @@ public sealed class RollupProvisioner
             record = new DeploymentRecord(_l1ChainId, _payer.Address) { Version = plan.Version };
         }
 
-        record = record with { ChainId = plan.ChainId };
+        record = record with { ChainId = plan.ChainId, KeyFunds = (plan.KeyFunds, plan.ProverFunds) };
         record.Save(dataFolder);
         SendJournal journal = SendJournal.Open(Path.Combine(dataFolder, DeploymentRecord.JournalFileName), Turn);
         DeploymentRun run = new(_client, Sender(_payer, journal), Sender(keys.Keeper, journal), plan, keys, record)
@@ -225,6 +225,7 @@ public sealed class RollupProvisioner
             new GenesisAccount(Withdrawal.MessagePasser, UInt256.Zero, 1, ContractArtifact.MessagePasser.Code),
             VaultContract.InGenesis(treasury),
             .. (plan.WithPredeploys ? Predeploys.Create(plan.ChainId) : [])
+                .Where(one => record?.HasAccount7702 != false || one.Address != Address.Parse(Predeploys.Account7702))
                 .ExceptBy(plan.Accounts.Select(account => account.Address), account => account.Address),
         ];
         return plan.Capacity.ApplyTo(new GenesisConfig
