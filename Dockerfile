@@ -28,6 +28,23 @@ COPY --from=dashboard /source/dashboard/dist dashboard/dist
 # The command line is in the image for what a cluster needs once, such as its tables.
 RUN dotnet publish Host -c Release -o /program && dotnet publish Cli -c Release -o /program
 
+FROM node:26-bookworm-slim AS anvil
+WORKDIR /source
+COPY contracts/package.json contracts/package-lock.json ./
+RUN npm ci --omit=dev --no-audit --no-fund && install node_modules/@foundry-rs/anvil-*/bin/anvil /anvil
+
+# A chain for tests: docker build --target dev. Only this image has an L1, so no other starts one by mistake.
+FROM mcr.microsoft.com/dotnet/aspnet:11.0 AS dev
+RUN apt-get update \
+    && apt-get install -y --no-install-recommends libgmp10 \
+    && rm -rf /var/lib/apt/lists/*
+WORKDIR /program
+COPY --from=build /program .
+COPY --from=anvil /anvil .
+USER app
+EXPOSE 8080
+ENTRYPOINT ["dotnet", "preconf-cloud.dll", "--dev", "--listen", "http://0.0.0.0:8080"]
+
 FROM mcr.microsoft.com/dotnet/aspnet:11.0 AS program
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libgmp10 \

@@ -25,6 +25,7 @@ Accepts every option and environment variable of preconf-cloud; docs/reference/c
                      (default: two L1 blocks, 24s on Ethereum)
   --config FILE      JSON file with settings; options and variables override it
   --rollups FOLDER   host every rollup whose data folder is in this one; needs --l1
+  --dev              run a chain for tests, with snapshots, time travel and cheats; nothing is kept
   --no-build         start the output of the last build
   --l1 URL           L1's JSON-RPC URL; a comma-separated list is tried in order (default: the variable PRECONF_L1,
                      else a local L1). PRECONF_L1_KEY holds the private key that pays there. On a public L1 the

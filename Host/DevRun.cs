@@ -23,6 +23,7 @@ internal static class DevRun
             ["url"] = url,
             ["l1"] = $"{chain.L1Url}",
             ["rollup"] = $"{chain.Rollup}",
+            ["operatorKey"] = chain.OperatorKey,
             ["keys"] = new JsonArray([.. chain.Accounts.Select(static account => (JsonNode)account.PrivateKey)]),
             ["chain"] = JsonNode.Parse(ChainDefinition.Of(chain.Host.Deployment, url, socket, null, flashblock)),
         }.ToJsonString());

@@ -39,7 +39,7 @@ internal static class Preflight
             return ($"--listen is not an http address: {options.Listen}", $"give one such as {RunOptions.DefaultListen}");
         }
 
-        RunOptions forTests = new() { Data = options.Data, Listen = options.Listen, Dev = true };
+        RunOptions forTests = new() { Data = RunCommand.DefaultData().FullName, Listen = options.Listen, Dev = true };
         if (options.Dev && forTests != options with
         {
             SecondProver = false,
@@ -48,7 +48,7 @@ internal static class Preflight
             L1BeaconFallbacks = forTests.L1BeaconFallbacks,
         })
         {
-            return ("--dev has its own L1 and timetable", "give it only --listen and --second-prover");
+            return ("--dev has its own L1 and timetable, and keeps no data", "give it only --listen and --second-prover");
         }
 
         if (options.Report is not null && options.Duration is null)

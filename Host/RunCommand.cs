@@ -142,7 +142,7 @@ internal sealed class RunCommand : RootCommand
     public IEnumerable<Option> Settings => Options.Where(option => option is not (HelpOption or VersionOption) && option != Config);
 
     /// <summary>run.sh keeps the data in its checkout, from whichever folder it is started.</summary>
-    private static DirectoryInfo DefaultData() =>
+    internal static DirectoryInfo DefaultData() =>
         new(Environment.GetEnvironmentVariable("PRECONF_DEFAULT_DATA") is { Length: > 0 } folder ? folder : "data");
 
     /// <summary>What a command line without errors asks for.</summary>

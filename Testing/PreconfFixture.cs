@@ -7,7 +7,7 @@ using Orleans.TestingHost;
 
 namespace Cloud.Testing;
 
-/// <summary>A <see cref="DevChain"/> for xunit's <c>IClassFixture</c>, whose node runs on Orleans' test cluster.</summary>
+/// <summary>A <see cref="DevChain"/> for xunit's <c>IClassFixture</c>, on Orleans' test cluster.</summary>
 /// <remarks>It starts in its constructor, because xunit 2 and 3 share no interface for an asynchronous start.</remarks>
 public sealed class PreconfFixture : DevChain, IDisposable
 {

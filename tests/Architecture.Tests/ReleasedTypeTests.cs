@@ -14,12 +14,15 @@ public sealed class ReleasedTypeTests
         "Cloud.Silo.Rollups.RollupPlan",
         "Cloud.Testing.Clusters.SiloCluster",
         "Cloud.Testing.Clusters.TestSilo",
+        "Cloud.Testing.Dev.DevChain",
+        "Cloud.Testing.Dev.DevStatus",
         "Cloud.Testing.L1.L1FaultProxy",
         "Cloud.Testing.L1.L1Habits",
         "Cloud.Testing.L1.LocalL1",
         "Cloud.Testing.NethereumExtensions",
         "Cloud.Testing.PreconfCloud",
         "Cloud.Testing.PreconfCloudOptions",
+        "Cloud.Testing.PreconfFixture",
         "Cloud.Testing.TestAccount",
     ];
 

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using Cloud.Harness;
 using Cloud.Host.Fleet;
 using Cloud.Protocol.Inputs;
@@ -117,10 +116,9 @@ public sealed class TypedSettingTests
         titles, title => Assert.Equal(isTaken, new GuestRequest { Title = title }.Check("bakery").Fault is null));
 
     [Fact]
-    public void The_sample_of_the_api_guide_knows_every_status()
+    public void The_client_of_the_first_guide_knows_every_status()
     {
-        string guide = File.ReadAllText(Path.Combine(Checkout.Root, "docs/build/first-transaction.md"));
-        string sample = Regex.Match(guide, @"const order = \[[^`]*`[^`]*`[^`]*").Value;
+        string sample = File.ReadAllText(Path.Combine(Checkout.Root, "clients/verify/src/client/status.ts"));
         JsonElement states = JsonElement
             .Parse(File.ReadAllText(Path.Combine(Checkout.Root, "Gateway/Status/status.openapi.json")))
             .GetProperty("components").GetProperty("schemas").GetProperty("TransactionState").GetProperty("enum");

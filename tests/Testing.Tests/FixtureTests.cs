@@ -9,8 +9,9 @@ using Nethereum.Web3;
 
 namespace Cloud.Testing.Tests;
 
-/// <summary>What a dApp's tests do with the fixture. It runs in real time, as theirs do.</summary>
+/// <summary>What a dApp's tests do with the fixture.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class FixtureTests(PreconfFixture chain) : IClassFixture<PreconfFixture>
 {
     private const string Shop = "0x00000000000000000000000000000000000a11ce";
@@ -93,7 +94,8 @@ public sealed class FixtureTests(PreconfFixture chain) : IClassFixture<PreconfFi
         Assert.InRange(chain.Host.Clock.GetUtcNow(), time, time.AddHours(1));
     }
 
-    private static Task<string> PayAsync(Web3 from) => from.Eth.GetEtherTransferService().TransferEtherAsync(Shop, 0.5m);
+    private static Task<string> PayAsync(Web3 from) =>
+        from.Eth.GetEtherTransferService().TransferEtherAsync(Shop, 0.5m);
 
     private static async Task<BigInteger> BalanceAsync(Web3 web3) => await web3.Eth.GetBalance.SendRequestAsync(Shop);
 

@@ -30,10 +30,13 @@ public sealed partial class GuideTests : IDisposable
     public async Task Every_example_of_the_guides_works()
     {
         string root = Checkout.Root;
-        Assert.SkipWhen(!Directory.Exists(Path.Combine(root, "tests/clients/node_modules/viem")), "the foreign clients are not installed: run ./test.sh once");
         Assert.SkipWhen(!File.Exists(Path.Combine(root, "artifacts/bin/Cli/release/cloud.dll")), "the command line is not built for this runtime");
         _limit.CancelAfter(Limit);
-        Directory.CreateSymbolicLink(Path.Combine(_folder, "node_modules"), Path.Combine(root, "tests/clients/node_modules"));
+        string modules = Directory.CreateDirectory(Path.Combine(_folder, "node_modules")).FullName;
+        string client = Path.Combine(root, "clients/verify");
+        Directory.CreateSymbolicLink(Path.Combine(modules, "viem"), Path.Combine(client, "node_modules/viem"));
+        Directory.CreateSymbolicLink(Path.Combine(modules, "preconf-cloud-verify"), client);
+        await RunLinesAsync([], $"npm --prefix '{client}' run -s build");
         File.CreateSymbolicLink(Path.Combine(_folder, "cloud"), Path.Combine(root, "cloud"));
         Dictionary<string, string?> settings = new()
         {

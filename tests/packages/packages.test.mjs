@@ -2,11 +2,13 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import {
-  copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync,
+  copyFileSync, cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, symlinkSync,
+  writeFileSync,
 } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { inflateRawSync } from 'node:zlib';
@@ -147,6 +149,38 @@ test('the second prover installs as a command, and proves an epoch on a realisti
   }
 });
 
+test('the example checkout and the manual\'s program run on the development chain', () => {
+  const project = join(folder, 'checkout');
+  const quietly = ['--no-audit', '--no-fund', '--loglevel=error', '--prefer-offline'];
+  const filter = (path) => basename(path) !== 'node_modules';
+  cpSync(join(root, 'examples', 'checkout'), project, { recursive: true, filter });
+  run('npm', ['ci', ...quietly], project);
+  run('npm', ['install', '--no-save', ...quietly, join(packages, `preconf-cloud-verify-${version}.tgz`)], project);
+  const manual = readFileSync(join(root, 'docs', 'build', 'dev-chain.md'), 'utf8');
+  writeFileSync(join(project, 'manual.mjs'), /```ts\n([\s\S]*?)```/.exec(manual)[1]);
+  const withTools = [`PATH=${join(folder, 'tools')}:${env.PATH}`, 'NO_COLOR=1'];
+  assert.match(run('env', [...withTools, 'npm', 'test'], project), /Tests +5 passed/);
+  assert.equal(run('env', [...withTools, 'node', 'manual.mjs'], project), '');
+});
+
+test('the command of the image for tests serves a chain and its L1 at one port', async () => {
+  const [, entry] = /AS dev\n[\s\S]*?^ENTRYPOINT (.*)$/m.exec(readFileSync(join(root, 'Dockerfile'), 'utf8'));
+  const options = JSON.parse(entry.replace('0.0.0.0:8080', '127.0.0.1:0')).slice(2);
+  const node = spawn(join(folder, 'tools', 'preconf-cloud'), options,
+    { cwd: folder, env, stdio: ['ignore', 'pipe', 'inherit'], timeout: 600_000 });
+  const ended = new Promise((resolve) => node.once('exit', resolve));
+  try {
+    const { url } = JSON.parse((await createInterface(node.stdout)[Symbol.asyncIterator]().next()).value);
+    const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'eth_chainId' });
+    const idAt = async (path) => Number((await (await fetch(url + path,
+      { method: 'POST', headers: { 'content-type': 'application/json' }, body })).json()).result);
+    assert.deepEqual([await idAt('/rpc'), await idAt('/l1')], [7357, 31337]);
+  } finally {
+    node.kill('SIGTERM');
+  }
+  assert.equal(await ended, 0);
+});
+
 test('a new xunit project has a chain and a client after one package', () => {
   const project = join(folder, 'dapp');
   run('dotnet', ['new', 'xunit', '--output', project, '--no-restore']);
@@ -182,8 +216,10 @@ ${cluster}
     }
 }
 `);
-  // The manual's examples take a minute each, so by default they are only compiled.
-  const [filter, count] = process.env.WITH_CLUSTER ? [[], 3] : [['--filter', 'An_account_sends_money'], 1];
+  const fixture = /```csharp\n([\s\S]*?)```/.exec(readFileSync(join(root, 'docs', 'build', 'dev-chain.md'), 'utf8'));
+  writeFileSync(join(project, 'Payments.cs'), fixture[1]);
+  // The examples of the real timetable take a minute each, so by default they are only compiled.
+  const [filter, count] = process.env.WITH_CLUSTER ? [[], 4] : [['--filter', 'An_account_sends_money|Payments'], 2];
   assert.match(run('dotnet', ['test', ...filter], project), new RegExp(`(Passed|succeeded):\\s+${count}`));
 });
 

@@ -97,7 +97,7 @@ public partial class DevChain
 
     /// <summary>Replaces L1's newest blocks, at most 7, by empty ones.</summary>
     public Task ReorganiseL1Async(int depth, CancellationToken cancellationToken = default) =>
-        InTurnAsync(() => Node.ReorganiseAsync(depth, cancellationToken), cancellationToken);
+        InTurnAsync(() => Node.ReorganiseAsync(_ => depth, cancellationToken), cancellationToken);
 
     internal Task JumpAsync(Func<DateTimeOffset, DateTimeOffset> target, CancellationToken token) => InTurnAsync(
         () =>
@@ -120,7 +120,7 @@ public partial class DevChain
     {
         byte[] digits = number.Sign >= 0 && number.GetByteCount(isUnsigned: true) <= length
             ? number.ToByteArray(isUnsigned: true, isBigEndian: true)
-            : throw new ArgumentException(FormattableString.Invariant($"{number} is not from 0 to 2^{8 * length} - 1."));
+            : throw new ArgumentException($"{number} is not from 0 to 2^{8 * length} - 1.");
         return [.. new byte[length - digits.Length], .. digits];
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using System.Security.Cryptography;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Execution.Processing;
@@ -49,6 +50,9 @@ public partial class DevChain : IAsyncDisposable
     /// <summary>Accounts with 10,000 ETH, whose keys wallets and tools know.</summary>
     public ImmutableArray<TestAccount> Accounts { get; } =
         [.. Enumerable.Range(0, TestAccount.WellKnownCount).Select(TestAccount.Of)];
+
+    /// <summary>The key of the operator API, drawn for this chain.</summary>
+    public string OperatorKey { get; } = RandomNumberGenerator.GetHexString(64);
 
     /// <summary>The node. A snapshot and a revert replace it.</summary>
     public RollupHost Host => Node.Host;
@@ -197,6 +201,7 @@ public partial class DevChain : IAsyncDisposable
             OwnL1 = l1,
             Listen = "http://127.0.0.1:0",
             LogLevel = LogLevel.Error,
+            Overrides = new Dictionary<string, string?> { ["Gateway:Keys:OperatorKey"] = OperatorKey },
             Configure = Configure,
         };
         _node = new DevNode(await _start(options, token), l1);

@@ -100,34 +100,35 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
     }
 
     /// <summary>Replaces L1's newest blocks, and waits until the node has seen that.</summary>
-    internal async Task ReorganiseAsync(long depth, CancellationToken token)
+    /// <param name="depthAt">How many, given the number of the newest.</param>
+    /// <param name="token">Ends the wait.</param>
+    internal async Task ReorganiseAsync(Func<ulong, long> depthAt, CancellationToken token)
     {
-        if (depth is < 1 or >= 2 * LocalL1.PlainEpochBlocks)
-        {
-            throw new ArgumentException(
-                $"L1 can lose 1 to {(2 * LocalL1.PlainEpochBlocks) - 1} blocks, not {depth}: older ones are final.");
-        }
-
-        await L1.ReorganiseAsync((int)depth, token);
-        ulong head = await ReadL1HeadAsync(token);
-        await HurryAsync("follow L1", () => Replica.View.L1Head?.Number > head, token);
-    }
-
-    /// <summary>Takes a transaction's checkpoint off L1.</summary>
-    internal async Task ReorganiseBelowAsync(Hash256 hash, CancellationToken token)
-    {
-        await ReachAsync(hash, DevStatus.Checkpointed, token);
-        ulong block = (ReportOf(hash).Status as TransactionStatus.Checkpointed)?.Proof.Block.Number
-            ?? throw new InvalidOperationException($"The transaction {hash} is proven already.");
+        const int final = 2 * LocalL1.PlainEpochBlocks;
+        ulong head;
         await L1.RunAsync(TimeSpan.Zero, token);
         try
         {
-            await ReorganiseAsync((long)(await ReadL1HeadAsync(token) - block) + 1, token);
+            head = await ReadL1HeadAsync(token);
+            long depth = depthAt(head);
+            await (depth is > 0 and < final
+                ? L1.ReorganiseAsync((int)depth, token)
+                : throw new ArgumentException($"L1 can lose 1 to {final - 1} blocks, not {depth}: others are final."));
         }
         finally
         {
             await L1.RunAsync(Times.Timing.L1Slot, CancellationToken.None);
         }
+
+        await HurryAsync("follow L1", () => Replica.View.L1Head?.Number > head, token);
+    }
+
+    /// <summary>Takes a transaction's checkpoint off L1.</summary>
+    internal Task ReorganiseBelowAsync(Hash256 hash, CancellationToken token)
+    {
+        ulong block = ReportOf(hash).History.Select(static step => step.Status)
+            .OfType<TransactionStatus.Checkpointed>().Last().Proof.Block.Number;
+        return ReorganiseAsync(head => (long)(head - block) + 1, token);
     }
 
     private bool Has(TransactionReport report, DevStatus status) => (status, report.Status) switch

@@ -20,6 +20,7 @@ interface Ready {
   url: string;
   l1: string;
   rollup: Address;
+  operatorKey: string;
   keys: Hex[];
   chain: Chain;
 }
@@ -44,7 +45,7 @@ export async function startChain({ command = ['preconf-cloud'], secondProver = f
   };
   const log: string[] = [];
   createInterface(child.stderr).on('line', (line) => log.push(line));
-  const { url, l1, rollup, keys, chain } = await new Promise<Ready>((resolve, reject) => {
+  const { url, l1, rollup, operatorKey, keys, chain } = await new Promise<Ready>((resolve, reject) => {
     createInterface(child.stdout).on('line', (line) =>
       line.startsWith('{"url":') ? resolve(JSON.parse(line) as Ready) : log.push(line));
     const fail = () => reject(new Error(`${command.join(' ')} has started no chain. ${log.join('\n')}`));
@@ -60,11 +61,18 @@ export async function startChain({ command = ['preconf-cloud'], secondProver = f
   const call = async (method: string, ...params: unknown[]): Promise<void> => {
     await client.request({ method, params } as never);
   };
+  const operate = async (method: string, path: string, body: object): Promise<unknown> => {
+    const headers = { authorization: `Bearer ${operatorKey}`, 'content-type': 'application/json' };
+    const answer = await fetch(`${url}/operator/v1/${path}`, { method, headers, body: JSON.stringify(body) });
+    if (!answer.ok) throw new Error(`The chain refuses ${method} ${path}: ${await answer.text()}`);
+    return answer.json();
+  };
   return {
     ...chain,
     url,
     l1,
     rollup,
+    operatorKey,
     /** Each has 10,000 ETH. */
     accounts: keys.map((key) => privateKeyToAccount(key)),
     /** viem's test client, for code, storage, nonces and impersonation. */
@@ -84,6 +92,14 @@ export async function startChain({ command = ['preconf-cloud'], secondProver = f
       call('preconf_breakNextPromise', status),
     silenceQuorum: (isSilent = true) => call('preconf_silenceQuorum', isSilent),
     reorganiseL1: (depth: number) => call('preconf_reorganiseL1', depth),
+    /** Gives the URL of a bundler that pays the gas of calls to these contracts. */
+    async sponsor(contracts: Address[], budgetEther = 1): Promise<string> {
+      const id = crypto.randomUUID();
+      const { secret } = await operate('POST', 'keys', { id, scopes: ['rpc'] }) as { secret: string };
+      const { account } = await operate('PUT', `sponsor/${id}`, { budgetEther, contracts }) as { account: Address };
+      await client.setBalance({ address: account, value: 10n ** 24n });
+      return `${url}/rpc/${secret}`;
+    },
     stop,
   };
 }

@@ -62,6 +62,14 @@ public sealed class PublicGateTests
     }
 
     [Fact]
+    public void The_genesis_of_a_development_chain_is_refused()
+    {
+        Address cheats = Address.Parse("0x00000000000000000000000000000000000c4ea7");
+        RollupPlan plan = Safe with { Accounts = [new(cheats, 0, 1, new byte[] { 0 })] };
+        Assert.Equal("cheats", Assert.Single(PublicGate.Check(plan, Node)).Name);
+    }
+
+    [Fact]
     public void A_spare_in_each_group_or_a_standby_is_enough()
     {
         Assert.Empty(Open(Spares));

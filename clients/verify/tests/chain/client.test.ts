@@ -201,3 +201,14 @@ test('a wait ends with the reason for a drop, or at its timeout with the last st
   await assert.rejects(wait(60_000), { name: 'DroppedError', message: /replace/ });
   assert.equal(await client.getStatus({ hash: toHex(1, { size: 32 }) }), null);
 });
+
+test('an ordinary rollup has no cheats, as methods or as transactions', async () => {
+  const address = pad('0xc0ffee', { size: 20 });
+  for (const method of ['anvil_setBalance', 'hardhat_setBalance', 'evm_snapshot', 'preconf_breakNextPromise']) {
+    await assert.rejects(client.request({ method, params: [] } as never), { name: 'MethodNotFoundRpcError' });
+  }
+  const data: Hex = `0x01${address.slice(2)}${'01'.repeat(16)}`;
+  const hash = await client.sendTransaction({ chain: null, to: pad('0x0c4ea7', { size: 20 }), data });
+  await client.waitForStatus({ hash, status: 'attested' });
+  assert.equal(await client.getBalance({ address }), 0n);
+});
