@@ -11,6 +11,7 @@ Usage: ./pack.sh
 Builds these packages into artifacts/packages, for this machine's CPU architecture:
   PreconfCloud               the node, a .NET tool: preconf-cloud
   PreconfCloud.Cli           the command line, a .NET tool: cloud
+  PreconfCloud.Client        statuses and proofs for Nethereum's Web3, for any system
   PreconfCloud.Testing       an in-process rollup for tests, with its dependencies
   PreconfCloud.GplContracts  WETH9, the EntryPoints and CreateX for block 0, under the GPL and AGPL
   preconf-verify             the proof verifier, an npm package

@@ -11,4 +11,7 @@ internal static class ExitCode
 
     /// <summary>It could not be found out: a bad argument, a missing file, an unreachable gateway.</summary>
     public const int Unusable = 2;
+
+    /// <summary>A proof is valid, and its transaction has reverted.</summary>
+    public const int Reverted = 3;
 }

@@ -36,7 +36,7 @@ const openZeppelin = (where) => ({
 
 const lmdb = 'native/node_modules/lmdb/dependencies/lmdb-data-v1/libraries/liblmdb';
 const parts = {
-  Protocol: () => [
+  Storage: () => [
     {
       title: 'libsecp256k1 (libsecp256k1.so), from the NuGet package Secp256k1.Net',
       source: 'https://github.com/bitcoin-core/secp256k1',
@@ -52,12 +52,12 @@ const parts = {
       source: 'https://github.com/supranational/blst',
       texts: ['Copyright Supranational LLC', text('native/node_modules/c-kzg/deps/blst/LICENSE')],
     },
+    {
+      title: `LMDB (liblmdb.so.0), from the npm package lmdb ${version('native', 'lmdb')}`,
+      source: 'https://git.openldap.org/openldap/openldap',
+      texts: [text(`${lmdb}/COPYRIGHT`), text(`${lmdb}/LICENSE`)],
+    },
   ],
-  Storage: () => [{
-    title: `LMDB (liblmdb.so.0), from the npm package lmdb ${version('native', 'lmdb')}`,
-    source: 'https://git.openldap.org/openldap/openldap',
-    texts: [text(`${lmdb}/COPYRIGHT`), text(`${lmdb}/LICENSE`)],
-  }],
   L1: () => [openZeppelin("the rollup's contracts")],
   Legacy: () => [openZeppelin("the contracts of older rollups")],
   Deployment: () => [

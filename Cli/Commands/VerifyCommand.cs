@@ -25,14 +25,16 @@ internal static class VerifyCommand
         Option<string?> committee = new("--committee") { Description = "Commitment of the epoch's committee, as the contract on L1 has it" };
         Option<int?> slots = new("--slots-per-epoch") { Description = "Slots per epoch, at least 1", CustomParser = result => OptionValues.Number(result, 1, int.MaxValue) };
         Option<IReadOnlyList<Uri>?> l1 = L1Options.L1();
+        Option<bool> allowRevert =
+            new("--allow-revert") { Description = "Exit with 0 also if the transaction has reverted" };
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "verify",
             "Checks a proof against L1, or offline against --committee, and names the highest status that it has "
             + "checked. Exit code 0: valid; 1: a check fails, or nothing could be checked; 2: no proof, a bad "
-            + "argument, or L1 does not answer.")
+            + "argument, or L1 does not answer; 3: valid, but the transaction has reverted.")
         {
-            file, l1, chain, rollup, committee, slots, json,
+            file, l1, chain, rollup, committee, slots, allowRevert, json,
         };
         command.SetAction((arguments, cancellationToken) => RunAsync(
             terminal,
@@ -42,6 +44,7 @@ internal static class VerifyCommand
             arguments.GetValue(rollup),
             arguments.GetValue(committee),
             arguments.GetValue(slots),
+            arguments.GetValue(allowRevert),
             arguments.GetValue(json),
             cancellationToken));
         return command;
@@ -49,7 +52,7 @@ internal static class VerifyCommand
 
     private static async Task<int> RunAsync(
         Terminal terminal, FileInfo file, IReadOnlyList<Uri>? l1, ulong? chain, string? rollup, string? committee,
-        int? slots, bool isJson, CancellationToken cancellationToken)
+        int? slots, bool allowsRevert, bool isJson, CancellationToken cancellationToken)
     {
         Address contract = default;
         Hash256 commitment = default;
@@ -135,7 +138,12 @@ internal static class VerifyCommand
             Show(terminal, proof, verdict);
         }
 
-        return verdict.IsValid ? ExitCode.Right : ExitCode.Wrong;
+        return verdict switch
+        {
+            { IsValid: false } => ExitCode.Wrong,
+            { Succeeded: false } when !allowsRevert => ExitCode.Reverted,
+            _ => ExitCode.Right,
+        };
     }
 
     private static void Show(Terminal terminal, TransactionProof proof, ProofVerdict verdict)
@@ -185,6 +193,13 @@ internal static class VerifyCommand
             terminal.Console.MarkupLine("note       signing twice costs the producer a penalty, not its whole stake;");
             terminal.Console.MarkupLine(
                 "           only a second message of the same kind at the same slot and position counts");
+        }
+
+        if (verdict.Succeeded != true)
+        {
+            terminal.Console.MarkupLine(verdict.Succeeded is null
+                ? "note       this proof has no receipt, so the transaction may have reverted"
+                : "[red]REVERTED[/]   the transaction has paid nothing but its fee");
         }
 
         terminal.Console.MarkupLineInterpolated($"valid: {verdict.Proven}");

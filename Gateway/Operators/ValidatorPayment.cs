@@ -16,6 +16,6 @@ public sealed record ValidatorPayment(DateTimeOffset At, string Owner, Address V
     /// <summary>Of a registration: ids of the API keys above the owner whose limits the validator counts for.</summary>
     public ImmutableArray<string> Sponsors { get; init; } = [];
 
-    /// <summary>Whether no receipt was seen. A registration is charged its stake then, and any other step nothing.</summary>
+    /// <summary>Whether no receipt was seen. Only a registration is charged then, with its stake.</summary>
     public bool IsPending { get; init; }
 }

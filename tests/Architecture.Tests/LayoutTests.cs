@@ -8,7 +8,7 @@ public sealed partial class LayoutTests
     /// <summary>A project may use only projects that stand before it. The program is last: where no L1 is named, it starts one of <c>DevNet</c>, which production start-up in <c>Silo</c> does not know.</summary>
     private static readonly string[] Order =
     [
-        "Protocol", "Storage", "Duties", "Execution", "L1", "Bridge", "Deployment", "Settlement", "Legacy",
+        "Protocol", "Client", "Storage", "Duties", "Execution", "L1", "Bridge", "Deployment", "Settlement", "Legacy",
         "GplContracts", "Traffic", "Replica", "Builder", "Consensus", "Network", "Tenants",
         "Grains.Interfaces", "Grains", "Gateway", "Migrations", "Silo", "Cli", "DevNet", "Testing", "Host",
     ];

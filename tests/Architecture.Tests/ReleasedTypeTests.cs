@@ -5,6 +5,13 @@ public sealed class ReleasedTypeTests
     /// <summary>The types that the user docs name, and those of the members that they name.</summary>
     internal static readonly string[] Released =
     [
+        "Cloud.Client.PreconfClient",
+        "Cloud.Client.PreconfException",
+        "Cloud.Client.PreconfExtensions",
+        "Cloud.Client.PreconfOptions",
+        "Cloud.Client.PreconfStatus",
+        "Cloud.Client.VerifiedReceipt",
+        "Cloud.Client.WaitOptions",
         "Cloud.Execution.Ordering.BuilderCandidate",
         "Cloud.Execution.Ordering.IBuilderPolicy",
         "Cloud.Protocol.Primitives.Address",

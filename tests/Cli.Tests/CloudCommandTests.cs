@@ -115,6 +115,22 @@ public sealed class CloudCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task The_valid_proof_of_a_transaction_that_has_reverted_exits_with_3_unless_that_is_allowed()
+    {
+        string vectors = Harness.Checkout.PathOf("clients/verify/tests/client-vectors.json");
+        JsonElement answers = JsonElement.Parse(File.ReadAllText(vectors)).GetProperty("answers");
+        string file = Path.Combine(_folder, "reverted.json");
+        File.WriteAllText(file, $"{answers.GetProperty("reverted")}");
+        (_, string named, _) = await RunAsync("verify", file, "--json");
+        string[] verify = ["verify", file, "--committee", $"{JsonElement.Parse(named).GetProperty("committee")}"];
+
+        (int code, string output, _) = await RunAsync(verify);
+
+        Assert.Equal((3, 0), (code, (await RunAsync([.. verify, "--allow-revert"])).Code));
+        Assert.Contains("REVERTED", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_note_on_slashing_names_the_only_fault_that_costs_the_penalty()
     {
         (_, string output, _) = await RunAsync("verify", Sample, "--committee", Committee);

@@ -1,14 +1,18 @@
 // What ./pack.sh makes is installed and used in an empty folder outside the checkout, as others do it.
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { execFile, execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import {
   copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync,
 } from 'node:fs';
+import { createServer } from 'node:http';
 import { homedir, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import { json } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { inflateRawSync } from 'node:zlib';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -185,6 +189,30 @@ ${cluster}
   // The manual's examples take a minute each, so by default they are only compiled.
   const [filter, count] = process.env.WITH_CLUSTER ? [[], 3] : [['--filter', 'An_account_sends_money'], 1];
   assert.match(run('dotnet', ['test', ...filter], project), new RegExp(`(Passed|succeeded):\\s+${count}`));
+});
+
+test('the client for .NET verifies a receipt in a new project that has no native library', async (context) => {
+  const project = join(folder, 'shop');
+  run('dotnet', ['new', 'console', '--output', project, '--no-restore']);
+  run('dotnet', ['add', 'package', 'PreconfCloud.Client'], project);
+  writeFileSync(join(project, 'Program.cs'), `using Cloud.Client;
+var web3 = new Nethereum.Web3.Web3(args[0]);
+var client = web3.Preconf(new(new Uri(args[0])) { L1 = web3, Rollup = args[1] });
+Console.Write((await client.GetVerifiedReceiptAsync(args[2], PreconfStatus.Locked)).From);
+`);
+  run('dotnet', ['build', '--output', 'out'], project);
+  const native = readdirSync(join(project, 'out'), { recursive: true }).filter((file) => /\.so\b|runtimes/.test(file));
+  assert.deepEqual(native, []);
+
+  const { rollup, hash, answers } = JSON.parse(readFileSync(join(root, 'clients/verify/tests/client-vectors.json')));
+  const server = createServer(async (request, response) => response.end(JSON.stringify(request.method === 'GET'
+    ? answers[request.url.replace('/api/v1/', '').replace(/s\/0x\w+/, '')]
+    : { result: answers[(await json(request)).params[0].data.slice(0, 10)] })));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  context.after(() => server.close());
+  const words = [join(project, 'out', 'shop.dll'), `http://127.0.0.1:${server.address().port}`, rollup, hash];
+  const { stdout } = await promisify(execFile)('dotnet', words, { env, timeout: 120_000 });
+  assert.equal(stdout, '0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266');
 });
 
 // installVerifier FOLDER SOURCE: from an empty folder, and uses it in each way.

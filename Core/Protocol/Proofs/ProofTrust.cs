@@ -1,3 +1,4 @@
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
@@ -17,6 +18,9 @@ public sealed record ProofTrust
 
     /// <summary>How many of checkpointed, proven and finalized L1 shows of the proof's checkpoint, 0 to 3.</summary>
     public int? StatusesOnL1 { get; init; }
+
+    /// <summary>What recovers signers; null for the native library.</summary>
+    public ISignatureScheme? Signatures { get; init; }
 
     /// <summary>Takes nothing for granted.</summary>
     public static ProofTrust None { get; } = new();

@@ -29,7 +29,7 @@ public sealed class ProofVerifier
     {
         ArgumentNullException.ThrowIfNull(proof);
         ImmutableArray<RungVerdict>.Builder verdicts = ImmutableArray.CreateBuilder<RungVerdict>(proof.Rungs.Length);
-        Walk walk = new(proof, new SigningDomains(proof.Context), CheckCommittee(proof));
+        Walk walk = new(proof, new SigningDomains(proof.Context, _trust.Signatures), CheckCommittee(proof));
         foreach (ProofRung rung in proof.Rungs)
         {
             verdicts.Add(_trust.Context is { } context && context != proof.Context
@@ -41,9 +41,23 @@ public sealed class ProofVerifier
         return verdict.IsValid ? verdict with { Sender = SenderOf(walk.Raw), Receipt = walk.Receipt } : verdict;
     }
 
-    private static Address? SenderOf(Bytes raw) =>
+    /// <summary>Checks that a quorum of the trusted committee has attested a chunk, and so its block.</summary>
+    /// <returns>What is wrong; null for nothing.</returns>
+    public string? FindFault(Committee committee, ChunkProposal chunk, ChunkCertificate certificate)
+    {
+        ArgumentNullException.ThrowIfNull(chunk);
+        ProofRung.Attested rung = new(certificate);
+        TransactionProof proof = new(_trust.Context ?? chunk.Context, default, committee, [rung]);
+        Walk walk = new(proof, new(proof.Context, _trust.Signatures), CheckCommittee(proof), chunk.Header);
+        RungVerdict verdict = Confirm(rung, walk.Check((ProofRung)rung), proof);
+        return verdict.IsValid ? null : verdict.IsSound ? "no committee is trusted" : verdict.Detail;
+    }
+
+    private Address? SenderOf(Bytes raw) =>
         Transaction.Decode(raw.Span, AnyTransaction) is TransactionDecoding.Decoded { Transaction: var transaction }
-        && transaction.TryGetSender(out Address sender) ? sender : null;
+        && (_trust.Signatures is { } scheme && transaction.Deposit is null
+            ? scheme.TryRecover(transaction.Fields.SigningHash(), transaction.Signature, out Address sender)
+            : transaction.TryGetSender(out sender)) ? sender : null;
 
     /// <summary>Compares a sound rung with what is trusted.</summary>
     private RungVerdict Confirm(ProofRung rung, RungVerdict verdict, TransactionProof proof)
@@ -94,10 +108,11 @@ public sealed class ProofVerifier
     };
 
     /// <summary>One proof on its way up the ladder.</summary>
-    private sealed class Walk(TransactionProof proof, SigningDomains domains, string? committeeFault)
+    private sealed class Walk(
+        TransactionProof proof, SigningDomains domains, string? committeeFault, ChunkHeader? given = null)
     {
         private FlashblockPayload? _flashblock;
-        private ChunkHeader? _chunk;
+        private ChunkHeader? _chunk = given;
         private CheckpointHeader? _checkpoint;
         private L1Anchor? _landed;
         private L1Anchor? _proven;

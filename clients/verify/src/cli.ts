@@ -3,16 +3,16 @@ import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { verify, verifyOnL1, type Trust } from './verify.js';
 
-const usage = `Usage: preconf-verify PROOF.json [--l1 URL] [--chain ID] [--rollup ADDRESS] [--committee COMMITMENT] [--slots-per-epoch N] [--json]
+const usage = `Usage: preconf-verify PROOF.json [--l1 URL] [--chain ID] [--rollup ADDRESS] [--committee COMMITMENT] [--slots-per-epoch N] [--allow-revert] [--json]
 
 Checks a proof against L1 (--l1, or the variable PRECONF_L1), or offline against --committee, and names the highest status
 that it has checked. Exit code 0: valid; 1: a check fails, or nothing could be checked; 2: no proof, bad arguments, or L1
-does not answer.`;
+does not answer; 3: valid, but the transaction has reverted, which --allow-revert makes 0.`;
 
 try {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
-    options: { l1: { type: 'string' }, chain: { type: 'string' }, rollup: { type: 'string' }, committee: { type: 'string' }, 'slots-per-epoch': { type: 'string' }, json: { type: 'boolean' }, help: { type: 'boolean' } },
+    options: { l1: { type: 'string' }, chain: { type: 'string' }, rollup: { type: 'string' }, committee: { type: 'string' }, 'slots-per-epoch': { type: 'string' }, 'allow-revert': { type: 'boolean' }, json: { type: 'boolean' }, help: { type: 'boolean' } },
   });
   const [file] = positionals;
   if (values.help === true || file === undefined || positionals.length > 1) {
@@ -46,12 +46,18 @@ try {
       console.log('note       signing twice costs the producer a penalty, not its whole stake;');
       console.log('           only a second message of the same kind at the same slot and position counts');
     }
+    if (verdict.isValid && verdict.succeeded !== true) {
+      console.log(verdict.succeeded === null
+        ? 'note       this proof has no receipt, so the transaction may have reverted'
+        : 'REVERTED   the transaction has paid nothing but its fee');
+    }
     const isSound = verdict.rungs.every((rung) => rung.fault === null);
     const shown = verdict.proven === null ? '' : `; shown up to ${verdict.proven}`;
     const why = isSound ? ': nothing is checked; set PRECONF_L1, or give --committee' : shown;
     console.log(verdict.isValid ? `valid: ${verdict.proven}` : `not valid${why}`);
   }
-  process.exitCode = verdict.isValid ? 0 : 1;
+  const hasReverted = verdict.succeeded === false && values['allow-revert'] !== true;
+  process.exitCode = !verdict.isValid ? 1 : hasReverted ? 3 : 0;
 } catch (error) {
   console.error(`error: ${error instanceof Error ? error.message : String(error)}`);
   process.exitCode = 2;

@@ -270,6 +270,12 @@ async function manageAsCustomer(key: string): Promise<string> {
   await sees('of 7,000');
   await page.locator('td[data-label=Month]').first().waitFor();
   await picture('usage');
+  await follow('Sponsored gas');
+  await page.locator('[name=id]').selectOption('wallet');
+  await submit('Set budget', { budgetEther: '0.5', contracts: `0x${'11'.repeat(20)}, 0x${'22'.repeat(20)}` });
+  await page.getByRole('row', { name: /wallet 0\.5\sETH 0\sETH/ }).waitFor();
+  await sees('Send ETH to this account');
+  await picture('sponsor');
   await follow('API keys');
   await page.getByRole('row', { name: 'wallet' }).getByRole('button', { name: 'Revoke' }).click();
   await sees('The key wallet is revoked.');

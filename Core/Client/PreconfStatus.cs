@@ -1,0 +1,106 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using Nethereum.RPC.Eth.DTOs;
+
+namespace Cloud.Client;
+
+/// <summary>How far a transaction has come. Each status includes those before it.</summary>
+public enum PreconfStatus
+{
+    /// <summary>It has left the mempool without running.</summary>
+    Dropped,
+
+    /// <summary>It is in the mempool.</summary>
+    Pending,
+
+    /// <summary>A quorum has its certified batch.</summary>
+    Stored,
+
+    /// <summary>A quorum has accepted a list with that batch.</summary>
+    Ordered,
+
+    /// <summary>The proposer has signed its flashblock.</summary>
+    Preconfirmed,
+
+    /// <summary>The proposer has signed its block.</summary>
+    Proposed,
+
+    /// <summary>A quorum has executed it.</summary>
+    Attested,
+
+    /// <summary>A quorum has committed its slot.</summary>
+    Committed,
+
+    /// <summary>A quorum has stored and locked its checkpoint.</summary>
+    Locked,
+
+    /// <summary>L1 has its checkpoint.</summary>
+    Checkpointed,
+
+    /// <summary>L1 has a proof of it.</summary>
+    Proven,
+
+    /// <summary>No veto and no reorganisation can take it back.</summary>
+    Finalized,
+}
+
+/// <summary>A transaction's status, as the gateway says it.</summary>
+/// <param name="Hash">The transaction.</param>
+/// <param name="Status">The highest status that holds now.</param>
+/// <param name="BlockNumber">Null until its block is sealed.</param>
+/// <param name="Succeeded">Null until it has run.</param>
+/// <param name="IsUnderVeto">Whether a prover's veto stands, which can take the status back.</param>
+/// <param name="Dropped">The reason for a drop; null for none.</param>
+/// <param name="Broken">Every promise that was ever broken, oldest first.</param>
+public sealed record TransactionProgress(
+    string Hash, PreconfStatus Status, ulong? BlockNumber, bool? Succeeded, bool IsUnderVeto, string? Dropped,
+    ImmutableArray<BrokenPromise> Broken)
+{
+    /// <summary>Whether a promise is broken now.</summary>
+    public bool IsBroken => Broken.Any(static promise => !promise.HasRecovered);
+
+    internal static TransactionProgress Read(string hash, JsonElement document)
+    {
+        PreconfStatus status = StatusOf(document.Text("state"));
+        if (status is PreconfStatus.Proposed or PreconfStatus.Attested && document.Find("committed") is not null)
+        {
+            status = PreconfStatus.Committed;
+        }
+
+        return new(
+            hash,
+            status,
+            document.Find("position")?.Find("block")?.GetProperty("number").GetUInt64(),
+            document.Find("receipt") is { } receipt ? receipt.Text("status") == "success" : null,
+            document.Find("isUnderVeto")?.GetBoolean() ?? false,
+            document.Find("dropped")?.Text("reason"),
+            [
+                .. from promise in document.GetProperty("broken").EnumerateArray()
+                let lost = StatusOf(promise.Text("lost"))
+                let reason = promise.GetProperty("reason")
+                select new BrokenPromise(lost, reason.Text("code"), reason.Text("message"), status >= lost),
+            ]);
+    }
+
+    internal static string NameOf(PreconfStatus status) => $"{status}".ToLowerInvariant();
+
+    /// <summary>By its name alone: the framework would also take a number, or a list of names.</summary>
+    internal static PreconfStatus StatusOf(string name) =>
+        Enum.GetValues<PreconfStatus>().First(status => NameOf(status) == name);
+}
+
+/// <summary>A status that a transaction had, and lost.</summary>
+/// <param name="Lost">The status.</param>
+/// <param name="Code">The reason, such as <c>l1-reorged</c>.</param>
+/// <param name="Message">The reason in words.</param>
+/// <param name="HasRecovered">Whether the transaction has that status again.</param>
+public sealed record BrokenPromise(PreconfStatus Lost, string Code, string Message, bool HasRecovered);
+
+/// <summary>What signatures show of a transaction.</summary>
+/// <param name="Hash">The transaction.</param>
+/// <param name="Status">The status that was checked.</param>
+/// <param name="Succeeded">False if it has reverted.</param>
+/// <param name="From">Its sender; null if the proof has only its hash.</param>
+/// <param name="Logs">Its logs, with address, topics and data. <c>DecodeAllEvents</c> takes them.</param>
+public sealed record VerifiedReceipt(
+    string Hash, PreconfStatus Status, bool Succeeded, string? From, IReadOnlyList<FilterLog> Logs);
