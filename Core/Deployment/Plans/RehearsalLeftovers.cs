@@ -1,6 +1,5 @@
 using System.Collections.Frozen;
 using Cloud.L1.Client;
-using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 

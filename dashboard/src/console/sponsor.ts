@@ -31,7 +31,7 @@ export function sponsorPage(context: Context): Page {
     async load() {
       const { account, balanceWei, keys } = await api.get<Sponsor>('operator/v1/sponsor');
       const known = await api.get<{ id: string }[]>('operator/v1/keys');
-      const fields = [
+      const fields: View[] = [
         choice('id', 'Key', known.map(({ id }) => id).filter((id) => id !== 'configured-operator')),
         field('budgetEther', 'Budget in ETH', 'In all, with what is spent. 0 stops the key.', true),
         field('contracts', 'Contracts', 'The addresses that its users may call. Empty keeps the present ones.'),
