@@ -2,9 +2,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { createTestClient, http, type Address, type Chain, type Hash, type Hex } from 'viem';
-import { privateKeyToAccount } from 'viem/accounts';
-import type { Status } from './client/types.js';
+import { createTestClient, http, type Address, type Chain, type Hash, type Hex, type TestClient } from 'viem';
+import { privateKeyToAccount, type PrivateKeyAccount } from 'viem/accounts';
+import type { Anchor, Status } from './client/types.js';
 
 export interface StartOptions {
   /** The program with its first arguments. By default `preconf-cloud`, on the PATH. */
@@ -15,11 +15,34 @@ export interface StartOptions {
 
 export type Duration = Partial<Record<'days' | 'hours' | 'minutes' | 'seconds', number>>;
 
-/** The line that the program prints when it is ready. */
-interface Ready {
+/** A chain for viem, the options of `preconfActions`, and the controls of a test. */
+export type TestChain = Chain & Anchor & {
   url: string;
-  l1: string;
-  rollup: Address;
+  operatorKey: string;
+  /** Each has 10,000 ETH. */
+  accounts: PrivateKeyAccount[];
+  /** viem's test client, for code, storage, nonces and impersonation. */
+  testClient: TestClient<'anvil'>;
+  /** What the program has printed, such as its errors. */
+  log: string[];
+  snapshot: () => Promise<Hex>;
+  revert: (snapshot: Hex) => Promise<void>;
+  mine: (blocks?: number) => Promise<void>;
+  setBalance: (address: Address, wei: bigint) => Promise<void>;
+  increaseTime: (by: Duration) => Promise<void>;
+  advanceTo: (hash: Hash, status: Exclude<Status, 'pending' | 'stored' | 'ordered'> | 'broken') => Promise<void>;
+  /** The next transaction loses this status when it is advanced to `broken`. */
+  breakNextPromise: (status: 'preconfirmed' | 'attested' | 'checkpointed') => Promise<void>;
+  silenceQuorum: (isSilent?: boolean) => Promise<void>;
+  reorganiseL1: (depth: number) => Promise<void>;
+  /** Gives the URL of a bundler that pays the gas of calls to these contracts. */
+  sponsor: (contracts: Address[], budgetEther?: number) => Promise<string>;
+  stop: () => Promise<void>;
+};
+
+/** The line that the program prints when it is ready. */
+interface Ready extends Anchor {
+  url: string;
   operatorKey: string;
   keys: Hex[];
   chain: Chain;
@@ -31,8 +54,8 @@ const timeoutMs = 600_000;
 /** Ends the program when its input closes, which the system does also if a test's worker is killed. */
 const guard = 'exec 3<&0; "$@" & child=$!; { read -r _ <&3; kill $child; } >/dev/null 2>&1 & wait $child';
 
-/** Starts a rollup with its own L1. The result is also a chain for viem, and the options of `preconfActions`. */
-export async function startChain({ command = ['preconf-cloud'], secondProver = false }: StartOptions = {}) {
+/** Starts a rollup with its own L1. */
+export async function startChain({ command = ['preconf-cloud'], secondProver }: StartOptions = {}): Promise<TestChain> {
   const options = ['--dev', '--listen', 'http://127.0.0.1:0', ...secondProver ? ['--second-prover'] : []];
 
   // The program would take the variables that name another gateway or L1 for its own settings.
@@ -73,27 +96,20 @@ export async function startChain({ command = ['preconf-cloud'], secondProver = f
     l1,
     rollup,
     operatorKey,
-    /** Each has 10,000 ETH. */
     accounts: keys.map((key) => privateKeyToAccount(key)),
-    /** viem's test client, for code, storage, nonces and impersonation. */
     testClient: client,
-    /** What the program has printed, such as its errors. */
     log,
     snapshot: () => client.snapshot(),
-    revert: (id: Hex) => client.revert({ id }),
+    revert: (id) => client.revert({ id }),
     mine: (blocks = 1) => client.mine({ blocks }),
-    setBalance: (address: Address, value: bigint) => client.setBalance({ address, value }),
-    increaseTime: ({ days = 0, hours = 0, minutes = 0, seconds = 0 }: Duration) =>
+    setBalance: (address, value) => client.setBalance({ address, value }),
+    increaseTime: ({ days = 0, hours = 0, minutes = 0, seconds = 0 }) =>
       call('evm_increaseTime', Math.ceil(((days * 24 + hours) * 60 + minutes) * 60 + seconds)),
-    advanceTo: (hash: Hash, status: Exclude<Status, 'pending' | 'stored' | 'ordered'> | 'broken') =>
-      call('preconf_advanceTo', hash, status),
-    /** The next transaction loses this status when it is advanced to `broken`. */
-    breakNextPromise: (status: 'preconfirmed' | 'attested' | 'checkpointed') =>
-      call('preconf_breakNextPromise', status),
+    advanceTo: (hash, status) => call('preconf_advanceTo', hash, status),
+    breakNextPromise: (status) => call('preconf_breakNextPromise', status),
     silenceQuorum: (isSilent = true) => call('preconf_silenceQuorum', isSilent),
-    reorganiseL1: (depth: number) => call('preconf_reorganiseL1', depth),
-    /** Gives the URL of a bundler that pays the gas of calls to these contracts. */
-    async sponsor(contracts: Address[], budgetEther = 1): Promise<string> {
+    reorganiseL1: (depth) => call('preconf_reorganiseL1', depth),
+    async sponsor(contracts, budgetEther = 1) {
       const id = crypto.randomUUID();
       const { secret } = await operate('POST', 'keys', { id, scopes: ['rpc'] }) as { secret: string };
       const { account } = await operate('PUT', `sponsor/${id}`, { budgetEther, contracts }) as { account: Address };
@@ -103,5 +119,3 @@ export async function startChain({ command = ['preconf-cloud'], secondProver = f
     stop,
   };
 }
-
-export type TestChain = Awaited<ReturnType<typeof startChain>>;
