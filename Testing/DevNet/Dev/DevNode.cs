@@ -198,7 +198,8 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
         ulong ended = view.Recent.LastOrDefault(block => block.Slot < building)?.Number ?? 0;
         bool isDue = Replica.Pool.Counts.Pending > 0 || view.L1Head?.Number < mined
             || view.Committed?.Number < sealing || view.Tips.Checkpointed.Number < ended;
-        return isDue && Directory.EnumerateDirectories("/proc/self/task").Count(IsWorking) > 1;
+        return view.Latest.Number < sealing
+            || (isDue && Directory.EnumerateDirectories("/proc/self/task").Count(IsWorking) > 1);
     }
 
     /// <summary>Whether a thread runs, or waits for a processor or the disk. The one that asks does.</summary>
