@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
