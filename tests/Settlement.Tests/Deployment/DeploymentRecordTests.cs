@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Provisioning;
 using Cloud.Protocol.Primitives;
-using Cloud.Silo.Rollups;
 
 namespace Cloud.Settlement.Tests.Deployment;
 
