@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { launch } from '../browser/browser.js';
 
@@ -31,7 +32,13 @@ const esbuild = createRequire(resolveDir)('esbuild') as
 const { outputFiles } =
   await esbuild.build({ stdin: { contents, resolveDir }, bundle: true, platform: 'browser', write: false });
 
-const shop = createServer((_, response) => response.setHeader('content-type', 'text/html').end('<title>shop</title>'));
+// The L1 of the tests allows no page of another origin, so the shop passes those requests on.
+const shop = createServer((request, response) => void (async () => {
+  const headers = { 'content-type': 'application/json' };
+  response.setHeader('content-type', 'text/html').end(request.method === 'GET'
+    ? '<title>shop</title>'
+    : await (await fetch(l1!, { method: 'POST', headers, body: await text(request) })).text());
+})());
 await once(shop.listen(0, '127.0.0.1'), 'listening');
 const browser = await launch();
 try {
@@ -40,7 +47,7 @@ try {
   page.on('websocket', (socket) => socket.on('framereceived', () => events++));
   await page.goto(`http://127.0.0.1:${(shop.address() as AddressInfo).port}/`);
   await page.addScriptTag({ content: outputFiles[0]!.text });
-  assert.deepEqual(await page.evaluate(`pay(${JSON.stringify({ url, l1, rollup, key })})`), [true, 7]);
+  assert.deepEqual(await page.evaluate(`pay(${JSON.stringify({ url, l1: '/l1', rollup, key })})`), [true, 7]);
   assert.ok(events > 0, 'The page got nothing from the stream of events.');
 } finally {
   await browser.close();
