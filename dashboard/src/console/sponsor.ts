@@ -2,7 +2,7 @@ import { html, nothing } from 'lit-html';
 import { readAddress } from '../chain/address.js';
 import { ether } from '../format.js';
 import { plain } from '../text.js';
-import { facts, panel, type View } from '../view/parts.js';
+import { panel, type View } from '../view/parts.js';
 import type { Context, Page } from './page.js';
 import { choice, copyable, field, form, list, notice, type Values } from './parts.js';
 
@@ -45,8 +45,8 @@ export function sponsorPage(context: Context): Page {
       };
       const columns = ['Key', 'Budget', 'Spent', 'Reserved', 'Contracts'];
       return html`${account === null ? nothing : panel('Sponsor', html`
-        ${facts(['Account', copyable(account, 'the account')], ['Balance', ether(balanceWei)])}
-        ${balanceWei === '0' ? notice('warn', 'Send ETH to this account on the rollup.') : nothing}`)}
+        ${balanceWei === '0' ? notice('warn', 'Send ETH to this account on the rollup.') : nothing}
+        <p>${copyable(account, 'the account')}</p><p>It has ${ether(balanceWei)}, and pays for all keys.</p>`)}
         ${panel('Budgets', list('Budgets', columns, keys.map(row), 'No key pays for gas.', keys.map(({ id }) => id)))}
         ${context.may('operator') ? panel('Set a budget', form(context, fields, 'Set budget', set)) : nothing}`;
     },
