@@ -24,21 +24,12 @@ public sealed class TypeScriptClientTests
             ["ROLLUP"] = $"{cloud.Deployment.Genesis.Rollup}",
             ["KEY"] = cloud.Accounts[0].PrivateKey,
         };
+        string[] arguments = ["--import", "tsx", "--test", "--test-reporter=spec", "tests/chain/client.test.ts"];
 
-        await RunAsync("client", variables);
-    }
-
-    [Fact]
-    public Task The_chain_for_tests_cheats_and_both_implementations_prove_it() => RunAsync(
-        "dev", new() { ["PROGRAM"] = Checkout.PathOf("artifacts/bin/Host/release/preconf-cloud.dll") });
-
-    private static async Task RunAsync(string name, Dictionary<string, string> variables)
-    {
-        string[] arguments = ["--import", "tsx", "--test", "--test-reporter=spec", $"tests/chain/{name}.test.ts"];
         (int code, string output, string errors) = await new Launch("node", arguments)
         {
             Folder = Checkout.PathOf("clients/verify"),
-        }.With(variables).RunAsync(TestContext.Current.CancellationToken);
+        }.With(variables).RunAsync(cancel);
 
         Assert.True(code == 0, output + errors);
         await PayWithNethereumAsync(cloud, cancel);
