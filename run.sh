@@ -25,6 +25,7 @@ Accepts every option and environment variable of preconf-cloud; docs/reference/c
                      (default: two L1 blocks, 24s on Ethereum)
   --config FILE      JSON file with settings; options and variables override it
   --rollups FOLDER   host every rollup whose data folder is in this one; needs --l1
+  --dev              run a chain for tests, with snapshots, time travel and cheats; nothing is kept
   --no-build         start the output of the last build
   --l1 URL           L1's JSON-RPC URL; a comma-separated list is tried in order (default: the variable PRECONF_L1,
                      else a local L1). PRECONF_L1_KEY holds the private key that pays there. On a public L1 the
@@ -35,7 +36,7 @@ These options apply only to a new rollup. An existing data folder keeps its valu
   --committee N      committee size, 1 to 128 (default: 4)
   --profile NAME     continuous, pipelined or sequential (default: continuous)
   --slot TIME        duration of a slot (default: 12s; six L1 blocks with --l1)
-  --chunk TIME       duration of a chunk, an L2 block (default: 2s; 6s with --l1)
+  --chunk TIME       duration of a chunk, an L2 block (default: 1s)
   --l1-block TIME    L1's block time (default: 2s; 12s with --l1)
   --proof-window N   epochs in which an epoch can be proven; a stake unlocks about that long after its exit
                      (default: as cloud deploy; years on the plain local L1)

@@ -59,6 +59,12 @@ internal sealed class RunCommand : RootCommand
         Description = "Let the proofs of a new rollup on the local L1 need preconf-prover, and run that too",
     };
 
+    private readonly Option<bool> _dev = new("--dev")
+    {
+        Description = "Run a chain for tests, with snapshots, time travel and cheats. Nothing is kept. Of the other "
+            + "options it takes --listen and --second-prover",
+    };
+
     private readonly Option<bool> _realisticL1 = new("--realistic-l1")
     {
         Description = "Make a new local L1 behave like Ethereum: finality after 64 blocks, the proof window of cloud deploy, "
@@ -82,7 +88,7 @@ internal sealed class RunCommand : RootCommand
     private readonly Option<int?> _committee = new("--committee") { Description = "Members of the committee of a new rollup, 1 to 128 (default: 4)", CustomParser = result => OptionValues.Number(result, PlanRanges.Committee) };
     private readonly Option<TimingProfile?> _profile = new("--profile") { Description = "Timing of a new rollup: continuous, pipelined or sequential (default: continuous)", CustomParser = OptionValues.Profile };
     private readonly Option<TimeSpan?> _slot = new("--slot") { Description = "Slot duration of a new rollup (default: 12s; six L1 blocks with --l1)", CustomParser = OptionValues.Duration };
-    private readonly Option<TimeSpan?> _chunk = new("--chunk") { Description = "Duration of a chunk (an L2 block) of a new rollup (default: 2s; 6s with --l1)", CustomParser = OptionValues.Duration };
+    private readonly Option<TimeSpan?> _chunk = new("--chunk") { Description = "Duration of a chunk (an L2 block) of a new rollup (default: 1s; up to 6s under a gas target below 6)", CustomParser = OptionValues.Duration };
     private readonly Option<TimeSpan?> _l1Block = new("--l1-block") { Description = "L1's block time (default: 2s; 12s with --l1)", CustomParser = OptionValues.Duration };
     private readonly Option<int?> _proofWindow = new("--proof-window")
     {
@@ -117,7 +123,7 @@ internal sealed class RunCommand : RootCommand
     {
         foreach (Option option in (Option[])[
             _data, _rollups, _follow, _join, _rollup, _listen, _l1, _realisticL1, _l1Beacon, _blobs, _passwordFile,
-            _builder, _builderSecret, _secondProver,
+            _builder, _builderSecret, _secondProver, _dev,
             _committee, _profile, _slot, _chunk, _l1Block, _maxGas, _maxData, _maxBlobs, _proofWindow,
             _maxBacklog, _ingest, _batchInterval, _batchSignatures, _l1Reserve, _flashblock, _demo, _duration, _rate,
             _programs, _report, Config])
@@ -136,7 +142,7 @@ internal sealed class RunCommand : RootCommand
     public IEnumerable<Option> Settings => Options.Where(option => option is not (HelpOption or VersionOption) && option != Config);
 
     /// <summary>run.sh keeps the data in its checkout, from whichever folder it is started.</summary>
-    private static DirectoryInfo DefaultData() =>
+    internal static DirectoryInfo DefaultData() =>
         new(Environment.GetEnvironmentVariable("PRECONF_DEFAULT_DATA") is { Length: > 0 } folder ? folder : "data");
 
     /// <summary>What a command line without errors asks for.</summary>
@@ -177,6 +183,7 @@ internal sealed class RunCommand : RootCommand
             L1Reserve = arguments.GetValue(_l1Reserve),
             Flashblock = arguments.GetValue(_flashblock),
             SecondProver = arguments.GetValue(_secondProver),
+            Dev = arguments.GetValue(_dev),
             Demo = arguments.GetValue(_demo),
             Duration = arguments.GetValue(_duration),
             Rate = arguments.GetValue(_rate),

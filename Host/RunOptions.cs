@@ -99,6 +99,9 @@ internal sealed record RunOptions
     /// <summary>Whether a new rollup's proofs need <see cref="LocalSecondProver"/>.</summary>
     public bool SecondProver { get; init; }
 
+    /// <summary>Whether the process is a <see cref="DevRun"/>.</summary>
+    public bool Dev { get; init; }
+
     public bool Demo { get; init; }
 
     public TimeSpan? Duration { get; init; }
@@ -122,12 +125,12 @@ internal sealed record RunOptions
         {
             RollupPlan plan = L1 is null ? DevNetL1.PlanWith(DevNetL1.Plan, L1Habits) : RollupPlan.On(L1Block ?? RollupPlan.EthereumSlot);
             plan = ProofWindow is { } epochs ? plan with { ProofWindow = (uint)epochs } : plan;
+            plan = Chunk is { } chunk ? plan with { Chunk = chunk } : plan;
             return (SecondProver ? LocalSecondProver.AddTo(plan) : plan) with
             {
                 Profile = Profile ?? plan.Profile,
                 L1Slot = L1Block ?? plan.L1Slot,
                 Slot = Slot ?? plan.Slot,
-                Chunk = Chunk ?? plan.Chunk,
                 CommitteeSize = Committee ?? plan.CommitteeSize,
                 Ingest = Ingest ?? plan.Ingest,
                 BatchInterval = BatchInterval,

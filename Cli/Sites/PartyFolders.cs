@@ -58,7 +58,7 @@ internal static class PartyFolders
             : sets.Any(set => set.IsEnough([.. PlacesIn(set)]))
                 ? "the keys in parties/ are enough for a proof, so whoever takes this machine can take all deposits"
             : sets.SelectMany(PlacesIn).Count() > 1
-                ? "several prover keys are on this machine, so whoever takes it has vetoes that nobody can overrule"
+                ? "several prover keys are on this machine, so whoever takes it can hold all payouts by two vetoes"
             : null;
 
         IEnumerable<int> PlacesIn(ProverSet set) =>

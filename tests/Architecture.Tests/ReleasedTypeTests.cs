@@ -5,6 +5,13 @@ public sealed class ReleasedTypeTests
     /// <summary>The types that the user docs name, and those of the members that they name.</summary>
     internal static readonly string[] Released =
     [
+        "Cloud.Client.PreconfClient",
+        "Cloud.Client.PreconfException",
+        "Cloud.Client.PreconfExtensions",
+        "Cloud.Client.PreconfOptions",
+        "Cloud.Client.PreconfStatus",
+        "Cloud.Client.VerifiedReceipt",
+        "Cloud.Client.WaitOptions",
         "Cloud.Execution.Ordering.BuilderCandidate",
         "Cloud.Execution.Ordering.IBuilderPolicy",
         "Cloud.Protocol.Primitives.Address",
@@ -14,12 +21,15 @@ public sealed class ReleasedTypeTests
         "Cloud.Silo.Rollups.RollupPlan",
         "Cloud.Testing.Clusters.SiloCluster",
         "Cloud.Testing.Clusters.TestSilo",
+        "Cloud.Testing.Dev.DevChain",
+        "Cloud.Testing.Dev.DevStatus",
         "Cloud.Testing.L1.L1FaultProxy",
         "Cloud.Testing.L1.L1Habits",
         "Cloud.Testing.L1.LocalL1",
         "Cloud.Testing.NethereumExtensions",
         "Cloud.Testing.PreconfCloud",
         "Cloud.Testing.PreconfCloudOptions",
+        "Cloud.Testing.PreconfFixture",
         "Cloud.Testing.TestAccount",
     ];
 
