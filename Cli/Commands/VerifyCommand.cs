@@ -1,12 +1,12 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.Cli.Proving;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
-using Cloud.Settlement.Promises;
 using Cloud.Settlement.Slashing;
 using Cloud.Silo.Rollups;
 using Spectre.Console;
@@ -93,7 +93,8 @@ internal static class VerifyCommand
                     return ExitCode.Unusable;
                 }
 
-                trust = await ProofOnL1.ReadAsync(client, proof, trust, cancellationToken).ConfigureAwait(false);
+                trust = await new ProofOnL1(new RollupViews(client, proof.Context.Rollup, cancellationToken))
+                    .ReadAsync(trust, proof.Committee, proof.Rungs).ConfigureAwait(false);
             }
             catch (IOException failure)
             {

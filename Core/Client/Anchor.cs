@@ -1,6 +1,6 @@
-using System.Text;
+using System.Collections.Immutable;
+using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Nethereum.RPC.Eth.DTOs;
@@ -11,31 +11,39 @@ using Signature = Cloud.Protocol.Crypto.Signature;
 namespace Cloud.Client;
 
 /// <summary>What the client trusts: the rollup's contract on L1.</summary>
-internal sealed class Anchor(IWeb3 l1, Address rollup) : ISignatureScheme
+internal sealed class Anchor(IWeb3 l1, Address rollup, CancellationToken token) : IRollupViews, ISignatureScheme
 {
-    /// <summary>Contracts before it have no vetoes, and no view of them.</summary>
-    private const ulong FirstWithVetoes = 3;
+    public ProofOnL1 Contract => new(this);
 
-    private const int VetoWord = 4;
+    /// <summary>The verifier for messages that name a chain and a committee.</summary>
+    public async Task<ProofVerifier> VerifierAsync(ulong chainId, Committee? committee, IEnumerable<ProofRung> rungs) =>
+        new(await Contract.ReadAsync(new() { Context = new(chainId, rollup), Signatures = this }, committee, rungs));
 
-    /// <summary>The verifier for messages that name a chain and an epoch.</summary>
-    public async Task<ProofVerifier> VerifierAsync(ulong chainId, ulong epoch, CancellationToken token) => new(new()
+    public Task<Bytes> CallAsync(Bytes data, int words) => GuardAsync($"a view of a rollup at {rollup}", async () =>
     {
-        Context = new SigningContext(chainId, rollup),
-        SlotsPerEpoch = (int)UInt256.FromBigEndian(await CallAsync("epochSlots()", null, 0, token)).U0,
-        CommitteeCommitment = new Hash256(await CallAsync("committees(uint256)", epoch, 0, token)),
-        Signatures = this,
+        string result = await l1.AskAsync<string>("eth_call", [new CallInput($"{data}", $"{rollup}"), "latest"], token);
+        Bytes answer = Bytes.FromHex(result);
+        return answer.Length >= words * UInt256.Length ? answer : throw new FormatException("It is too short.");
     });
 
-    public async Task<bool> IsVetoedAsync(CancellationToken token) =>
-        UInt256.FromBigEndian(await CallAsync("VERSION()", null, 0, token)) >= FirstWithVetoes
-        && !UInt256.FromBigEndian(await CallAsync("payoutOf(uint256)", 0, VetoWord, token)).IsZero;
+    public Task<(ulong Number, ulong Time)?> FindBlockAsync(bool isFinal) => GuardAsync("a block", async () =>
+    {
+        string tag = isFinal ? "finalized" : "latest";
+        Block? block = await l1.AskAsync<Block?>("eth_getBlockByNumber", [tag, false], token);
+        return isFinal && block is null
+            ? default((ulong, ulong)?)
+            : ((ulong)block!.Number.Value, (ulong)block.Timestamp.Value);
+    });
 
-    /// <summary>The time of L1's newest block, in Unix seconds.</summary>
-    public Task<ulong> ReadTimeAsync(CancellationToken token) => GuardAsync(
-        "its newest block",
-        async () => (ulong)(await l1.AskAsync<Block>("eth_getBlockByNumber", ["latest", false], token)).Timestamp.Value,
-        token);
+    public Task<IEnumerable<(ulong Block, ImmutableArray<Hash256> Topics, Bytes Data)>> GetLogsAsync(
+        ulong first, ulong last) => GuardAsync($"the events of a rollup at {rollup}", async () =>
+    {
+        NewFilterInput range = new() { Address = [$"{rollup}"], FromBlock = new(first), ToBlock = new(last) };
+        FilterLog[] logs = await l1.AskAsync<FilterLog[]>("eth_getLogs", [range], token);
+        return Array.ConvertAll(logs, static log => ((ulong)log.BlockNumber.Value,
+            log.Topics.Select(static topic => Hash256.Parse($"{topic}")).ToImmutableArray(),
+            Bytes.FromHex(log.Data))).AsEnumerable();
+    });
 
     /// <summary>By Nethereum's managed code, in place of the node's native library.</summary>
     public bool TryRecover(in Hash256 digest, in Signature signature, out Address signer)
@@ -62,17 +70,6 @@ internal sealed class Anchor(IWeb3 l1, Address rollup) : ISignatureScheme
         }
     }
 
-    private static Task<T> GuardAsync<T>(string what, Func<Task<T>> request, CancellationToken token) =>
+    private Task<T> GuardAsync<T>(string what, Func<Task<T>> request) =>
         Answers.GuardAsync(request, cause => new L1ReadException($"L1 does not give {what}.", cause), token);
-
-    /// <summary>One word of a view's result.</summary>
-    private Task<byte[]> CallAsync(string function, ulong? argument, int word, CancellationToken token) => GuardAsync(
-        $"{function} of a rollup at {rollup}",
-        async () =>
-        {
-            string data = $"{Keccak256.Hash(Encoding.ASCII.GetBytes(function))}"[..10] + $"{argument:x64}";
-            string result = await l1.AskAsync<string>("eth_call", [new CallInput(data, $"{rollup}"), "latest"], token);
-            return Bytes.FromHex(result).Span.Slice(word * Hash256.Length, Hash256.Length).ToArray();
-        },
-        token);
 }

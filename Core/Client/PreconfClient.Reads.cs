@@ -66,7 +66,7 @@ public sealed partial class PreconfClient
     {
         (Address account, byte[] key) = (Address.Parse(address), new byte[UInt256.Length]);
         slot?.WriteBigEndian(key);
-        BlockHeader header = await FindBlockAsync(Anchor, token);
+        BlockHeader header = await FindBlockAsync(AnchorOf(token), token);
         Dictionary<string, string> block = new() { ["blockHash"] = $"{header.ComputeHash()}" };
         string[] slots = slot is null ? [] : [Hex.Encode(key)];
         return await StatusApi.GuardAsync("proof of the state", async () =>
@@ -91,14 +91,14 @@ public sealed partial class PreconfClient
     {
         (Committee committee, ChunkProposal chunk, ChunkCertificate certificate) =
             await _api.GetAsync("tips/proof", ReadBlock, token);
-        if ((await anchor.VerifierAsync(chunk.Context.ChainId, committee.Epoch, token))
+        if ((await anchor.VerifierAsync(chunk.Context.ChainId, committee, []))
             .FindFault(committee, chunk, certificate) is { } fault)
         {
             throw new VerificationException($"No quorum has signed the gateway's block: {fault}.");
         }
 
         BlockHeader header = chunk.Header.Block;
-        double age = (double)await anchor.ReadTimeAsync(token) - header.Timestamp;
+        double age = await anchor.Contract.ReadAgeAsync(header.Timestamp, committee.Epoch);
         return age <= _options.MaxAge.TotalSeconds ? header : throw new VerificationException(
             $"The gateway's newest signed block, {header.Number}, is {age} s old, and MaxAge is "
             + $"{_options.MaxAge.TotalSeconds} s. The chain may be idle or stalled, or the gateway may hide blocks.");

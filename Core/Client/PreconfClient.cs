@@ -19,10 +19,6 @@ public sealed partial class PreconfClient
     internal PreconfClient(IWeb3 web3, PreconfOptions options) =>
         (_web3, _options, _api) = (web3, options, new StatusApi(options));
 
-    private Anchor Anchor => _options is { L1: { } l1, Rollup: { } rollup }
-        ? new(l1, Address.Parse(rollup))
-        : throw new InvalidOperationException("To verify, give the options L1 and Rollup.");
-
     /// <summary>The status as the gateway says it; null for a transaction that it does not know.</summary>
     public Task<TransactionProgress?> GetStatusAsync(string hash, CancellationToken cancellationToken = default) =>
         _api.FindAsync(
@@ -38,26 +34,25 @@ public sealed partial class PreconfClient
             return Task.FromResult<TransactionProgress?>(now);
         }, cancellationToken);
 
-    /// <summary>Waits for a status up to locked, and checks its proof against the committee that L1 has.</summary>
+    /// <summary>Waits for a status, and checks its proof against the committee and the checkpoints that L1 has.</summary>
     /// <remarks>A receipt is signed with its block, so it waits at least for proposed.</remarks>
     public Task<VerifiedReceipt> GetVerifiedReceiptAsync(
         string hash, PreconfStatus status = PreconfStatus.Attested, WaitOptions? options = null,
         CancellationToken cancellationToken = default)
     {
-        if (status > PreconfStatus.Locked)
-        {
-            throw new ArgumentOutOfRangeException(nameof(status), "Only cloud verify checks a status on L1.");
-        }
-
-        (Anchor anchor, status) = (Anchor, status < PreconfStatus.Proposed ? PreconfStatus.Proposed : status);
+        _ = AnchorOf(cancellationToken);
+        status = status < PreconfStatus.Proposed ? PreconfStatus.Proposed : status;
         return UntilAsync(hash, status, options, async (now, token) =>
         {
+            Anchor anchor = AnchorOf(token);
+
             // The gateway lacks the proof of a status that its node has skipped.
-            for (PreconfStatus rung = status; rung <= now.Status && rung <= PreconfStatus.Locked; rung++)
+            for (PreconfStatus rung = status; rung <= now.Status; rung++)
             {
                 if (await VerifyAsync(anchor, hash, rung, token) is { } receipt)
                 {
-                    bool isVetoed = options?.AllowVeto != true && await anchor.IsVetoedAsync(token);
+                    bool isVetoed = options?.AllowVeto != true && rung != PreconfStatus.Finalized
+                        && await anchor.Contract.IsVetoedAsync();
                     RequireGood(hash, receipt.Status, receipt.Succeeded, isVetoed, options);
                     return receipt;
                 }
@@ -155,6 +150,10 @@ public sealed partial class PreconfClient
                 $"The gateway's answer is no proof of a receipt. {(other as ProofReading.Refused)?.Reason}"),
         };
 
+    private Anchor AnchorOf(CancellationToken token) => _options is { L1: { } l1, Rollup: { } rollup }
+        ? new(l1, Address.Parse(rollup), token)
+        : throw new InvalidOperationException("To verify, give the options L1 and Rollup.");
+
     private async Task<T> UntilAsync<T>(
         string hash, PreconfStatus status, WaitOptions? options,
         Func<TransactionProgress, CancellationToken, Task<T?>> finish, CancellationToken token)
@@ -218,7 +217,14 @@ public sealed partial class PreconfClient
         }
 
         ProofVerdict verdict =
-            (await anchor.VerifierAsync(proof.Context.ChainId, proof.Committee?.Epoch ?? 0, token)).Verify(proof);
+            (await anchor.VerifierAsync(proof.Context.ChainId, proof.Committee, proof.Rungs)).Verify(proof);
+
+        // This L1 endpoint can be behind the gateway's.
+        if (verdict.Rungs.FirstOrDefault(static rung => !rung.IsSound)?.Fault == ProofFault.NotOnL1)
+        {
+            return null;
+        }
+
         if (verdict is not { IsValid: true, Receipt: { } receipt } || proof.Transaction != Hash256.Parse(hash)
             || !verdict.Rungs.Any(rung => rung.IsValid && rung.Status == name))
         {

@@ -121,7 +121,7 @@ internal sealed class Sponsor(
                 SponsorClaim[] copies = [.. book.Claims.Where(claim => claim.Operation == $"{operation}")];
                 if (copies.Any(copy => copy.Nonce < account.Nonce
                     ? view.FindTransaction(Hash256.Parse(copy.Transaction)) is not null
-                    : copy.Nonce != nonce))
+                    : copy.Nonce < nonce || chain.Node.Pool.TryGet(Hash256.Parse(copy.Transaction), out _)))
                 {
                     return null;
                 }
@@ -148,7 +148,10 @@ internal sealed class Sponsor(
                 }
 
                 SponsorClaim claim = new(key, nonce, $"{signed.Hash}", $"{operation}", WeiOf(most));
-                TenantReply reply = await store.ExecuteAsync(new AddSponsorClaim(claim, copies.Length), token);
+
+                // A caller that hangs up must not leave a claim without its transaction.
+                TenantReply reply =
+                    await store.ExecuteAsync(new AddSponsorClaim(claim, copies.Length), CancellationToken.None);
                 switch (reply.Refusal)
                 {
                     case null:
@@ -177,8 +180,8 @@ internal sealed class Sponsor(
             return null;
         }
 
-        // After a failed write the mempool may have it all the same.
-        if (outcome is not SubmitOutcome.StorageFailed)
+        // After a failed write or an overload, the mempool may have had it all the same.
+        if (outcome is not (SubmitOutcome.StorageFailed or SubmitOutcome.Overloaded))
         {
             await store.ExecuteAsync(new DropSponsorClaim(claim), CancellationToken.None);
         }

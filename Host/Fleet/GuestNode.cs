@@ -308,8 +308,8 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1, RollupD
             ShowStep("waiting until the payment that was cancelled at the stop is final");
             if (payment.IsFinal)
             {
-                SendJournal.Open(Journal).Store(payment.Payer, SendJournal.IdOf(replaced), null);
                 (order with { Replacement = null }).Save(Folder);
+                SendJournal.Open(Journal).Store(payment.Payer, SendJournal.IdOf(replaced), null);
             }
 
             return;

@@ -158,6 +158,13 @@ internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistr
             archive = archive with { Config = _written.Config };
         }
 
+        if (archive.Sponsor.Version < _written?.Sponsor.Version)
+        {
+            // This file may have the only copy of the sponsor's key.
+            await store.ExecuteAsync(_written.Sponsor.Restore(), token);
+            archive = archive with { Sponsor = _written.Sponsor };
+        }
+
         if (archive.Changes() != (_written?.Changes() ?? 0) || !archive.Pages.IsEmpty)
         {
             Write(file, seal.Seal(archive));

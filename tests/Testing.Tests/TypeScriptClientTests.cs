@@ -63,7 +63,8 @@ public sealed class TypeScriptClientTests
 
         FilterLog log = await client.WatchEventsAsync(filter, cancellationToken: cancel)
             .FirstAsync(one => one.TransactionHash == hash, cancel);
-        foreach (PreconfStatus status in (PreconfStatus[])[PreconfStatus.Attested, PreconfStatus.Locked])
+        foreach (PreconfStatus status in Enum.GetValues<PreconfStatus>()
+            .Where(static one => one is >= PreconfStatus.Attested and <= PreconfStatus.Proven))
         {
             VerifiedReceipt receipt = await client.GetVerifiedReceiptAsync(hash, status, null, cancel);
             Assert.Equal(log.Address, Assert.Single(receipt.Logs).Address);

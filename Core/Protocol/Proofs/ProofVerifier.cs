@@ -16,6 +16,12 @@ public sealed class ProofVerifier
 {
     private static readonly TransactionRules AnyTransaction = new() { AllowDeposits = true, MaxLength = int.MaxValue };
 
+    private static readonly string[] Ladder =
+    [
+        "stored", "ordered", "preconfirmed", "proposed", "attested", "committed", "locked", "checkpointed", "proven",
+        "finalized",
+    ];
+
     private readonly ProofTrust _trust;
 
     /// <summary>Makes a verifier.</summary>
@@ -30,8 +36,18 @@ public sealed class ProofVerifier
         ArgumentNullException.ThrowIfNull(proof);
         ImmutableArray<RungVerdict>.Builder verdicts = ImmutableArray.CreateBuilder<RungVerdict>(proof.Rungs.Length);
         Walk walk = new(proof, new SigningDomains(proof.Context, _trust.Signatures), CheckCommittee(proof));
+        int highest = -1;
         foreach (ProofRung rung in proof.Rungs)
         {
+            // A later rung of a lower status would replace the chunk and the receipt that the higher ones vouch for.
+            int place = Array.IndexOf(Ladder, rung.Status);
+            if (place <= highest)
+            {
+                verdicts.Add(new(rung.Status, ProofFault.OtherPlace, $"{rung.Status} is not above the rung before it", null));
+                continue;
+            }
+
+            highest = place;
             verdicts.Add(_trust.Context is { } context && context != proof.Context
                 ? new RungVerdict(rung.Status, ProofFault.OtherRollup, $"the proof is of chain {proof.Context.ChainId}, rollup {proof.Context.Rollup}", null)
                 : Confirm(rung, walk.Check(rung), proof));

@@ -89,14 +89,25 @@ internal sealed class DevFront : IAsyncDisposable
         bool isRpc = HttpMethods.IsPost(request.Method) && request.Path.Value is "/" or "/rpc";
         JsonNode? body = isRpc ? await PeekAsync(request) : null;
         (Uri gateway, Uri l1) = await FindTargetsAsync(token);
-        if (body is JsonArray batch ? batch.Any(_methods.Answers) : _methods.Answers(body))
+        bool isCheat = body is JsonArray batch ? batch.Any(_methods.Answers) : _methods.Answers(body);
+        bool isL1 = request.Path.StartsWithSegments(L1Path, out PathString rest);
+
+        // Any page that the developer visits can send requests to this machine.
+        if ((isCheat || isL1) && request.Headers.Origin is [{ } origin, ..]
+            && !(Uri.TryCreate(origin, UriKind.Absolute, out Uri? page) && page.IsLoopback))
+        {
+            context.Response.StatusCode = StatusCodes.Status403Forbidden;
+            await context.Response.WriteAsync("Only a page of this machine may use the cheats and L1.", token);
+            return;
+        }
+
+        if (isCheat)
         {
             context.Response.Headers.AccessControlAllowOrigin = "*";
             await context.Response.WriteAsJsonAsync(await AnswerAsync(body, token), token);
             return;
         }
 
-        bool isL1 = request.Path.StartsWithSegments(L1Path, out PathString rest);
         request.Path = isL1 ? rest : request.Path;
         await context.RequestServices.GetRequiredService<IHttpForwarder>()
             .SendAsync(context, $"{(isL1 ? l1 : gateway)}", _client, Forwarding);

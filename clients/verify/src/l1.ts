@@ -65,6 +65,14 @@ export async function readTime(url: string): Promise<bigint> {
   return BigInt((await new Contract(url, '').ask<Block>('eth_getBlockByNumber', 'latest', false)).timestamp);
 }
 
+/** When an epoch ends, in Unix seconds. */
+export async function readEpochEnd(url: string, rollup: string, epoch: number): Promise<bigint> {
+  const contract = new Contract(url, rollup);
+  const [[genesis], [slots], [seconds]] = await Promise.all(
+    [contract.call('genesisTime()'), contract.call('epochSlots()'), contract.call('slotDuration()')]);
+  return genesis + BigInt(epoch + 1) * slots * seconds;
+}
+
 /** Whether L1 is any other than a development chain. */
 export async function isPublic(url: string): Promise<boolean> {
   return ![31337n, 1337n].includes(BigInt(await new Contract(url, '').ask<string>('eth_chainId')));

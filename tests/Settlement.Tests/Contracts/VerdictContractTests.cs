@@ -1,6 +1,5 @@
 using Cloud.Harness;
 using Cloud.L1.Bindings;
-using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 

@@ -1,7 +1,7 @@
 import {
   createTransport, hexToBytes, keccak256, numberToHex, pad, toHex, type EIP1193RequestFn, type Hex, type Transport,
 } from 'viem';
-import { readL1, readTime } from '../l1.js';
+import { readEpochEnd, readL1, readTime } from '../l1.js';
 import { bytes, decode, fields } from '../rlp.js';
 import { follow } from '../trie-proof.js';
 import { verifyBlock, type SignedBlock } from '../verify.js';
@@ -97,11 +97,14 @@ class CheckedState {
 
   /** L1's clock decides the age, because a visitor's can be wrong, and that of a development chain is its own. */
   private async findBlock(): Promise<SignedBlock> {
-    const { l1, maxAge = 60 } = this.options;
+    const { l1, rollup, maxAge = 60 } = this.options;
     const [document, now] = await Promise.all([this.gateway.get<SignedDocument>('tips/proof'), readTime(l1)]);
     const block = await this.check(document);
-    if (now - block.timestamp > maxAge) {
-      throw new VerificationError(`The gateway's newest signed block, ${block.number}, is ${now - block.timestamp} s `
+    // A retired committee can sign any time.
+    const end = await readEpochEnd(l1, rollup, document.committee!.epoch!);
+    const age = now - (block.timestamp < end ? block.timestamp : end);
+    if (age > maxAge) {
+      throw new VerificationError(`The gateway's newest signed block, ${block.number}, is ${age} s `
         + `old, and maxAge is ${maxAge} s. The chain may be idle or stalled, or the gateway may hide newer blocks.`);
     }
     return block;
