@@ -50,7 +50,7 @@ internal sealed class SafeDeployment : IAsyncDisposable
         "--withdrawal-delay", "10s", "--challenge-period", "20s",
     ];
 
-    /// <summary>Owner, provers and standby, as options of <c>cloud deploy</c> and of <c>cloud rollup create</c>.</summary>
+    /// <summary>Owner, provers and standby, as options of <c>cloud deploy</c> or <c>cloud rollup create</c>.</summary>
     public static string[] Parties { get; } =
     [
         "--owner", $"{Owner.Address}", "--threshold", "1", "--second-threshold", "1",

@@ -91,7 +91,7 @@ internal sealed class ScheduleCommand(Terminal terminal, bool byCouncil)
 
     private Command Overrule() => ForAccount(
         "overrule",
-        "On contract versions 3 and 4: lifts a prover's veto, and takes its right to another.",
+        "On older contracts: lifts a prover's veto, and takes its right to another.",
         static account => new GovernedChange.Overrule(account));
 
     private Command Eject() => ForAccount(

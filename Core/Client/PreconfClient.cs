@@ -34,7 +34,7 @@ public sealed partial class PreconfClient
             return Task.FromResult<TransactionProgress?>(now);
         }, cancellationToken);
 
-    /// <summary>Waits for a status, and checks its proof against the committee and the checkpoints that L1 has.</summary>
+    /// <summary>Waits for a status, and checks its proof against the committee and checkpoints on L1.</summary>
     /// <remarks>A receipt is signed with its block, so it waits at least for proposed.</remarks>
     public Task<VerifiedReceipt> GetVerifiedReceiptAsync(
         string hash, PreconfStatus status = PreconfStatus.Attested, WaitOptions? options = null,

@@ -70,8 +70,8 @@ internal static class NodeAlarms
         "proof-vetoed",
         AlarmSeverity.Degraded,
         "Run the standby's provers, which decide a lone veto, and keep them running while it stands. If the veto is a "
-        + "mistake, its prover ends it with cloud prove lift, or the owner replaces that prover. If a proof is held for "
-        + "the close delay, the transactions since are lost.");
+        + "mistake, its prover ends it with cloud prove lift, or the owner replaces that prover. If a proof is held "
+        + "for the close delay, the transactions since are lost.");
 
     public static AlarmKind ProofUnverified { get; } = new(
         "proof-unverified",

@@ -193,7 +193,7 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         await cloud.TryAsync(CloudCommand.Owner, "validator", "exit", $"{leaver}", "--data", site.Origin);
     }
 
-    /// <summary>A validator leaves a set at its floor, after notice. Ends when L1 has a slot of the others alone.</summary>
+    /// <summary>A validator leaves a set at its floor, after notice. Ends when L1 has a slot without it.</summary>
     private async Task ShrinkCommitteeAsync()
     {
         L1Account user = await OpenAccountAsync(26);

@@ -4,6 +4,7 @@ import { test, type TestContext } from 'node:test';
 import type { Progress } from '../dist/derivation/derivation.js';
 import { vetoes } from '../dist/duties/policy.js';
 import { verdictOn } from '../dist/duties/verdicts.js';
+import { entryAt } from '../dist/l1/ledger.js';
 import { accepted, checkpoints, event, openChain, padded, proposed, viewOf } from './fixtures.js';
 
 const first = checkpoints[0]!;
@@ -14,7 +15,7 @@ const proof = event('EpochProven', 1n, 1n, first.payloadHash);
 test('a standby upholds what it has followed against one veto, and refutes only a wrong execution', () => {
   const { ledger } = viewOf([proposed(first), proof]);
   const verdict = (endorsable: number, against: number, kind?: string) => {
-    const stop = kind ? { kind, entry: { ...first, number: 1 } } as Progress['stop'] : undefined;
+    const stop = kind ? { kind, entry: entryAt(ledger, 1) } as Progress['stop'] : undefined;
     return verdictOn(ledger, { followed: endorsable, endorsable, stop }, 1, against)?.isTrue;
   };
   assert.deepEqual([verdict(1, 1), verdict(1, 2), verdict(0, 1)], [true, undefined, undefined]);

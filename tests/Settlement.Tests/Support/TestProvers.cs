@@ -55,7 +55,7 @@ internal sealed class TestProvers(Anvil anvil, Address verifier, byte[][] keys)
         return rollup.SubmitProof(rollup.TipNumber, rollup.Tip, null, Sign(statement, signers));
     }
 
-    /// <summary>The calldata of their verdict, as a rollup's standby, on the proof that ends with a checkpoint.</summary>
+    /// <summary>The calldata of their verdict as the standby, on the proof that ends with a checkpoint.</summary>
     public Bytes Verdict(TestRollup rollup, ulong number, bool isTrue, int signers = 2)
     {
         Hash256 statement = DropStatement.HashOf(

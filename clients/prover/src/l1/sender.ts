@@ -53,7 +53,9 @@ function nextBid(baseFee: bigint, marketTip: bigint, ceiling: bigint, last?: Bid
  * nothing is stored, and a restart or a reorganisation needs no rule.
  */
 export class Sender {
-  readonly sent = { endorsement: 0, confirmation: 0, objection: 0, veto: 0, lift: 0, verdict: 0, judgement: 0, cancel: 0 };
+  readonly sent = {
+    endorsement: 0, confirmation: 0, objection: 0, veto: 0, lift: 0, verdict: 0, judgement: 0, cancel: 0,
+  };
   readonly address: Hex;
   private pending: Pending | undefined;
 

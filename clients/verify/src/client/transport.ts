@@ -101,7 +101,7 @@ class CheckedState {
     const [document, now] = await Promise.all([this.gateway.get<SignedDocument>('tips/proof'), readTime(l1)]);
     const block = await this.check(document);
     // A retired committee can sign any time.
-    const end = await readEpochEnd(l1, rollup, document.committee!.epoch!);
+    const end = await readEpochEnd(l1, rollup, document.committee!.epoch);
     const age = now - (block.timestamp < end ? block.timestamp : end);
     if (age > maxAge) {
       throw new VerificationError(`The gateway's newest signed block, ${block.number}, is ${age} s `
