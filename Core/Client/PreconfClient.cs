@@ -49,7 +49,7 @@ public sealed partial class PreconfClient
             // The gateway lacks the proof of a status that its node has skipped.
             for (PreconfStatus rung = status; rung <= now.Status; rung++)
             {
-                if (await VerifyAsync(anchor, hash, rung, token) is { } receipt)
+                if (await VerifyAsync(anchor, hash, rung, status, token) is { } receipt)
                 {
                     bool isVetoed = options?.AllowVeto != true && rung != PreconfStatus.Finalized
                         && await anchor.Contract.IsVetoedAsync();
@@ -206,12 +206,19 @@ public sealed partial class PreconfClient
 
     /// <summary>Null where the gateway has no proof of the status that covers the sealed block.</summary>
     private async Task<VerifiedReceipt?> VerifyAsync(
-        Anchor anchor, string hash, PreconfStatus status, CancellationToken token)
+        Anchor anchor, string hash, PreconfStatus status, PreconfStatus wanted, CancellationToken token)
     {
         string name = TransactionProgress.NameOf(status);
         TransactionProof? proof =
             await _api.FindAsync($"transactions/{Hash256.Parse(hash)}/proof?rung={name}", ReadProof, token);
         if (proof is null || proof.Rungs.Any(rung => rung is ProofRung.AttestedFlashblock && rung.Status == name))
+        {
+            return null;
+        }
+
+        // L1 takes a checkpoint on its proposer's word until it is refuted.
+        if (status == PreconfStatus.Checkpointed && (wanted is PreconfStatus.Committed or PreconfStatus.Locked
+            || !proof.Rungs.Any(static rung => rung is ProofRung.Attested)))
         {
             return null;
         }

@@ -104,7 +104,8 @@ internal sealed class SlotDocuments(
     {
         Hash256 hash = record.Hash;
         bool isLocked = !record.IsOnL1
-            && view.Locks.Any(held => held.Checkpoint.Slot == record.Slot && held.Checkpoint.Hash == hash);
+            && view.Locks.Any(held => held.Checkpoint.Slot == record.Slot && held.Checkpoint.Hash == hash
+                && held.Checkpoint.FirstBlock <= view.LastBeforeGap);
         return new(record.Number, hash, StateOf(record, view), isLocked);
     }
 

@@ -180,7 +180,9 @@ internal sealed class TransactionProofs(
         bool isSigned = own.Hash == signed?.Hash;
         if (top == TransactionState.Locked)
         {
-            return isSigned && checkpoint.Lock is { } votes ? [.. rungs, new ProofRung.Locked(votes, hashes)] : rungs;
+            return isSigned && checkpoint.Lock is { } votes && found.Block.Number <= node.View.LastBeforeGap
+                ? [.. rungs, new ProofRung.Locked(votes, hashes)]
+                : rungs;
         }
 
         if (checkpoint is not { IsOnL1: true, Number: { } number, LandedIn: { } landedIn })

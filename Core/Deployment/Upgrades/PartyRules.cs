@@ -7,6 +7,8 @@ namespace Cloud.Deployment.Upgrades;
 /// <summary>Finds changes after which a standby or a council would guard against itself.</summary>
 internal static class PartyRules
 {
+    private const string NoJudge = "A veto stands, and this change would leave no standby to decide it.";
+
     private static readonly string SlowerProofs =
         $"second provers sustain {RollupCapacity.SecondProverMegagas} Mgas/s on one core; if the gas target is "
         + $"higher, schedule the fork gas-{RollupCapacity.SecondProverMegagas} too";
@@ -50,7 +52,9 @@ internal static class PartyRules
             ? [.. PointsOf(will).ExceptBy(PointsOf(was).Select(static one => one.Name), static one => one.Name)]
             : [];
         string[] opened = [.. points.Select(static one => one.What)];
-        string? fault = FindAdded(before, after) ?? later
+        bool dropsJudge = state.Contract.JudgesVetoes && !details.Vetoes.IsEmpty && before.Reserve is not null
+            && after.Reserve is null;
+        string? fault = (dropsJudge ? NoJudge : FindAdded(before, after)) ?? later
             ?? points.FirstOrDefault(one => !isInTrouble || one.Name == PublicGate.SecondProvers)?.What;
         bool gainsSecond = details.Provers?.SecondCount is not > 0 && after.Proving?.SecondCount > 0;
         return (fault, gainsSecond ? [.. opened, SlowerProofs] : opened);

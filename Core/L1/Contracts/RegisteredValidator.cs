@@ -45,7 +45,8 @@ public sealed record RegisteredValidator(Address Address, Address Withdrawer, UI
         RegistrationStatus.None => "not registered, or its stake is withdrawn",
         RegistrationStatus.Queued => $"joins the set in the next epoch, with a stake of {EtherAmount.Text(Stake)}",
         RegistrationStatus.Active when NoticeEnd is { } end =>
-            $"stays in the set, which is at its floor; notice is given, so repeat the exit from {end:u} on",
+            $"stays in the set, which is at its floor; notice is given, so repeat the exit from {end:u} on, or once "
+            + "another validator is active",
         RegistrationStatus.Active => $"in the set, with a stake of {EtherAmount.Text(Stake)}",
         _ when WithdrawableAt is { } at => $"out of the set; {EtherAmount.Text(Stake)} can be withdrawn for {Withdrawer} from {at:u} on",
         _ => "leaves the set in the next epoch",

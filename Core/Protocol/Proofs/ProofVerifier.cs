@@ -54,7 +54,12 @@ public sealed class ProofVerifier
         }
 
         ProofVerdict verdict = new(verdicts.MoveToImmutable(), proof.Committee?.Commitment());
-        return verdict.IsValid ? verdict with { Sender = SenderOf(walk.Raw), Receipt = walk.Receipt } : verdict;
+
+        // A flashblock's certificate says nothing of the sealed block that has the receipt.
+        bool isLoose = proof.Rungs is [.., ProofRung.AttestedFlashblock];
+        return verdict.IsValid
+            ? verdict with { Sender = SenderOf(walk.Raw), Receipt = isLoose ? null : walk.Receipt }
+            : verdict;
     }
 
     /// <summary>Checks that a quorum of the trusted committee has attested a chunk, and so its block.</summary>

@@ -42,6 +42,13 @@ public sealed partial class ChainTips
     /// <summary>The newest block that is locked or on L1, also where users are not told so yet.</summary>
     internal BlockId Bound { get; private set; }
 
+    /// <summary>The last block that may be shown as locked.</summary>
+    /// <remarks>
+    /// After a gap, the committee may have given a checkpoint up (rule 11) whose lock one faulty member has. L1 takes
+    /// whichever comes first, so no lock above the gap is a promise until L1 has settled the matter.
+    /// </remarks>
+    internal ulong LastBeforeGap { get; private set; } = ulong.MaxValue;
+
     /// <summary>Whether L1 takes a checkpoint after its window. Without that a commit promises nothing.</summary>
     internal bool PostsLate => _options.Late.IsPossible;
 
@@ -203,15 +210,6 @@ public sealed partial class ChainTips
     /// <remarks>Its head alone does not tell: a node that was away can lack the certificates of sound slots.</remarks>
     private bool IsRuledOutAbove(Landmark below, Hash256 head) =>
         IsRuledOut(head) && IsRuledOut(FindFirstAbove(below, head)?.Hash ?? head);
-
-    /// <summary>The last block that may be shown as locked.</summary>
-    /// <remarks>
-    /// After a gap, the committee may have given a checkpoint up (rule 11) whose lock one faulty member has. L1 takes
-    /// whichever comes first, so no lock above the gap is a promise until L1 has settled the matter.
-    /// </remarks>
-    private ulong LastBeforeGap(List<ChainNode> chain) => chain
-        .Find(node => node.Slot > (node.Parent!.Slot ?? _rootSlot ?? 0) + VotingRules.Patience)?.Block.Number - 1
-        ?? ulong.MaxValue;
 
     private bool IsInChain(CheckpointHeader checkpoint) =>
         _nodes.TryGetValue(checkpoint.BlockHash, out ChainNode? last) && IsIn(_chain, last);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
 
 namespace Cloud.Replica.ForkChoice;
 
@@ -289,12 +290,14 @@ public sealed partial class ChainTips
         ulong fork = _root.Block.Number + (ulong)common;
         BlockId At(ulong number) => number > _root.Block.Number ? chain[(int)(number - _root.Block.Number) - 1].Block : _root.Block;
         (_chain, Bound) = (chain, At(locked));
+        ChainNode? gap = chain.Find(node => node.Slot > (node.Parent!.Slot ?? _rootSlot ?? 0) + VotingRules.Patience);
+        LastBeforeGap = gap?.Block.Number - 1 ?? ulong.MaxValue;
         _checkpointedSlot = checkpointed > _root.Block.Number ? chain[(int)(checkpointed - _root.Block.Number) - 1].Slot : _rootSlot;
         Tips = tips with
         {
             Proposed = chain.Count > 0 ? chain[^1].Block : _root.Block,
             Attested = At(attested),
-            Locked = At(Math.Max(checkpointed, Math.Min(locked, LastBeforeGap(chain)))),
+            Locked = At(Math.Max(checkpointed, Math.Min(locked, LastBeforeGap))),
             Checkpointed = At(checkpointed),
             Proven = proven > _root.Block.Number ? At(proven) : ProvenBelow(proven),
         };

@@ -46,6 +46,7 @@ internal sealed class CurrentView(IChainStorage storage, BlockTree tree, Pending
                 Views = tree.Tips.Views,
                 NeededFrom = tree.Tips.NeededFrom,
                 Locks = tree.Tips.Backlog,
+                LastBeforeGap = tree.Tips.LastBeforeGap,
                 Parked = tree.Parked,
                 MissingLocked = tree.Tips.MissingLocked,
                 Inbox = inbox.Known,

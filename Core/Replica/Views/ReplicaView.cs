@@ -49,6 +49,9 @@ public sealed class ReplicaView
     /// <summary>The locked checkpoint that comes next, while its blocks are not here; null for none.</summary>
     public CheckpointHeader? MissingLocked { get; internal init; }
 
+    /// <summary>The last block whose lock may be shown: above a long gap, a rival's lock may still win.</summary>
+    public ulong LastBeforeGap { get; internal init; } = ulong.MaxValue;
+
     /// <summary>Slot of the newest checkpoint on L1; null for none.</summary>
     public ulong? CheckpointedSlot { get; internal init; }
 

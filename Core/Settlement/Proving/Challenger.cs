@@ -84,20 +84,23 @@ internal sealed class Challenger(ProverAccount account, Address rollup, Hold? ho
         AcceptedProof proof =
             await account.Reader.ReadProofAsync(halt.Checkpoint.Number, cancellationToken).ConfigureAwait(false);
 
+        // A held proof takes a further veto at any time, and only two hold against the standby.
+        bool isJoined = proof.IsVetoed && halt.Cause == HaltCause.Refuted && terms.Contract.JudgesVetoes;
+
         // All later states build on a false one. Missing data of an old checkpoint is only this prover's trouble.
-        if (proof.PayableAt <= now && halt.Cause is HaltCause.Refuted or HaltCause.Obstructed)
+        if (!isJoined && proof.PayableAt <= now && halt.Cause is HaltCause.Refuted or HaltCause.Obstructed)
         {
             proof = await FindOpenAsync(proof, view, cancellationToken).ConfigureAwait(false) ?? proof;
         }
 
-        if (own is not null && (own.From <= proof.From || proof.PayableAt <= now))
+        if (own is not null && (own.From <= proof.From || (!isJoined && proof.PayableAt <= now)))
         {
             return own.From <= proof.From && !proof.IsVetoed
                 ? "The standby has found that proof true, so it pays unless a second prover vetoes."
                 : Invariant($"Its veto stops payouts from checkpoint {own.From} on.");
         }
 
-        if (!VetoRule.IsDue(halt.Cause, proof, terms.ChallengePeriod, _halted!.Value.Since, now))
+        if (!isJoined && !VetoRule.IsDue(halt.Cause, proof, terms.ChallengePeriod, _halted!.Value.Since, now))
         {
             return proof.PayableAt <= now ? "The challenge period is over."
                 : VetoRule.IsPlanned(halt.Cause, proof)

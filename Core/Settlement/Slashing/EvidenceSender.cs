@@ -1,3 +1,5 @@
+using Cloud.Deployment.Governance;
+using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -154,6 +156,15 @@ public sealed class EvidenceSender
         Penalties penalties;
         try
         {
+            // One that has kept its seat at the floor loses it once the set has grown.
+            PinnedViews views = new(_client, _options.Rollup, BlockTag.Latest, cancellationToken);
+            if (offender.Status == RegistrationStatus.Active
+                && await views.TryReadAsync(_options.Rollup, RollupAbi.ActiveCount).ConfigureAwait(false) is { } active
+                && await views.ReadAsync(RollupAbi.Term((ulong)RollupTerm.MinCommittee)).ConfigureAwait(false) < active)
+            {
+                return null;
+            }
+
             penalties = await Penalties.ReadAsync(_client, _options.Rollup, cancellationToken).ConfigureAwait(false);
         }
         catch (L1Exception exception)

@@ -161,7 +161,9 @@ export function verify(document: unknown, trust: Trust = {}): Verdict {
   const good = firstBad < 0 ? rungs : rungs.slice(0, firstBad);
   const proven = good.filter((rung) => rung.isValid).at(-1)?.status ?? null;
   const isValid = firstBad < 0 && proven !== null;
-  const receipt = isValid ? walk.receipt : null;
+  // A flashblock's certificate says nothing of the sealed block that has the receipt.
+  const isLoose = given.at(-1)?.['status'] === 'attested' && given.at(-1)?.['header'] !== undefined;
+  const receipt = isValid && !isLoose ? walk.receipt : null;
   return {
     rungs, transaction, chainId, rollup, committee: committee?.commitment ?? null,
     sender: isValid && walk.raw !== null ? senderOf(walk.raw) : null,

@@ -61,5 +61,18 @@ public sealed class PartyRulesTests
             PartyRules.Check(new GovernedChange.SetVerifier(At(9), next), state, details, isPublic: true).Fault;
     }
 
+    [Fact]
+    public void The_standby_does_not_become_the_provers_while_it_has_a_veto_to_decide()
+    {
+        ProverSet standby = ProverSet.Of([At(5)], 1, [At(6)], 1);
+        GovernanceState state = new() { Calls = null!, Standby = At(7), CouncilMayAct = true };
+        GovernanceDetails details = new(null!, At(8), ProverSet.Of([At(1)], 1, [At(3)], 1), [(At(1), 1, 0)], false)
+        {
+            StandbyProvers = standby,
+        };
+        string? fault = PartyRules.Check(new GovernedChange.SetVerifier(At(7), standby), state, details, true).Fault;
+        Assert.Contains("no standby to decide", fault, StringComparison.Ordinal);
+    }
+
     private static Address At(int number) => Anvil.AddressOf(TestRollup.Key($"party {number}"));
 }

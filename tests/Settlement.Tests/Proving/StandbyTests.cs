@@ -151,6 +151,17 @@ public sealed class StandbyTests(Anvil anvil) : IClassFixture<Anvil>
         Assert.Equal(0UL, (await scene.Rollup.TipsAsync()).ProvenNumber);
     }
 
+    [Fact]
+    public async Task A_prover_that_comes_late_joins_the_veto_that_holds_a_false_proof()
+    {
+        using ProvingScene scene = await StartWithAsync(provers: [0, 1], threshold: 1, standby: [3]);
+        await scene.PostAsync(WithRoot(scene.Build(0), Keccak256.Hash([1])));
+        await scene.ProveBlindlyAsync();
+        await scene.Rollup.VetoAsync(0, 1);
+        await scene.WaitAsync(Period);
+        Assert.Equal([ProverAction.Veto], Mined(await StepAsync(scene.Open(1))));
+    }
+
     [Theory]
     [InlineData(3, Traits = ["Contract", "3"])]
     [InlineData(4, Traits = ["Contract", "4"])]

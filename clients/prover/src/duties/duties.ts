@@ -91,8 +91,10 @@ export class Duties {
     const calls: Call[] = [];
     for (const { from, to } of proofs.reverse()) {
       const proof = await this.accepted(view, to);
-      if (proof.isLongOver) break;
-      if (!vetoes(stop, proof, clock)) continue;
+      // A held proof takes a further veto at any time, and only two hold against the standby.
+      const isJoined = proof.isVetoed && isVerdict(stop) && (await rollup.read('VERSION'))[0] >= 5n;
+      if (proof.isLongOver && !isJoined) break;
+      if (!isJoined && !vetoes(stop, proof, clock)) continue;
       const data = abi.encodeFunctionData('vetoAt', [Math.max(from, stop.entry.number), proof.entry]);
       calls.unshift({ kind: 'veto', subject: `checkpoints ${from} to ${to}`, to: rollup.address, data });
     }
