@@ -214,6 +214,14 @@ internal static class DeployCommand
             open.Add(new("keys", risk, PartyFolders.RiskRemedy));
         }
 
+        if (request.Site is { PublicUrl: null } && !PartyFolders.IsRehearsal(l1ChainId))
+        {
+            open.Add(new(
+                "domain",
+                "The plan has no domain, so the other parties' provers could neither report nor get old blobs.",
+                "Put the gateway's domain into the plan, also if you run a proxy of your own."));
+        }
+
         open.ForEach(point => terminal.Fail(point.What, point.Remedy));
         if (!PlanChecks.IsSound(terminal, plan))
         {

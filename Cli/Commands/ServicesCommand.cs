@@ -92,7 +92,12 @@ internal static class ServicesCommand
 
         if (alerts is null)
         {
-            terminal.Warn($"no alert reaches anybody; set {ServiceSet.AlertsVariable} to the URL of a webhook");
+            // A standby that is offline starts only when somebody hears of a veto.
+            (string cause, string remedy) =
+                ("no alert reaches anybody", $"set {ServiceSet.AlertsVariable} to the URL of a webhook");
+            terminal.Warn(PartyFolders.IsRehearsal(deployment.L1ChainId)
+                ? $"{cause}; {remedy}"
+                : throw new SettingException(cause, remedy));
         }
 
         return ServiceSet.Of(site, parties, l1, alerts);

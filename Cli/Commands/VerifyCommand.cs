@@ -114,6 +114,9 @@ internal static class VerifyCommand
                 rollup = proof.Context.Rollup.ToString(),
                 committee = verdict.Committee?.ToString(),
                 sender = verdict.Sender?.ToString(),
+                call = verdict.Transaction is { } shown
+                    ? new { to = shown.To?.ToString(), value = $"{shown.Value}", input = $"{shown.Data}" }
+                    : null,
                 verdict.Succeeded,
                 logs = verdict.Receipt?.Logs.Select(static log => new
                 {
@@ -182,6 +185,12 @@ internal static class VerifyCommand
         if (verdict.Sender is { } sender)
         {
             terminal.Console.MarkupLineInterpolated($"sender     {sender}");
+        }
+
+        if (verdict.Transaction is { } paid)
+        {
+            string receiver = paid.To?.ToString() ?? "a new contract";
+            terminal.Console.MarkupLineInterpolated($"pays       {paid.Value} wei to {receiver}");
         }
 
         foreach (Log log in verdict.Receipt?.Logs ?? [])

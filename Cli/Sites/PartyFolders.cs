@@ -67,7 +67,7 @@ internal static class PartyFolders
 
     /// <summary>Whether all keys may stay on one machine, because L1's ETH has no value.</summary>
     public static bool IsRehearsal(ulong l1ChainId) =>
-        l1ChainId is (ulong)L1Network.Sepolia or (ulong)L1Network.Hoodi;
+        l1ChainId is (ulong)L1Network.Sepolia or (ulong)L1Network.Hoodi || RollupPlan.IsDevelopmentChain(l1ChainId);
 
     private static Dictionary<string, Address?> Read(Site site) => !Directory.Exists(site.Parties) ? []
         : Directory.GetDirectories(site.Parties).Order(StringComparer.Ordinal).ToDictionary(

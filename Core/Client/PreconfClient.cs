@@ -1,3 +1,4 @@
+using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text.Json;
@@ -37,7 +38,7 @@ public sealed partial class PreconfClient
     /// <summary>Waits for a status, and checks its proof against the committee and checkpoints on L1.</summary>
     /// <remarks>A receipt is signed with its block, so it waits at least for proposed.</remarks>
     public Task<VerifiedReceipt> GetVerifiedReceiptAsync(
-        string hash, PreconfStatus status = PreconfStatus.Attested, WaitOptions? options = null,
+        string hash, PreconfStatus status = PreconfStatus.Locked, WaitOptions? options = null,
         CancellationToken cancellationToken = default)
     {
         _ = AnchorOf(cancellationToken);
@@ -249,6 +250,11 @@ public sealed partial class PreconfClient
                 Data = $"{log.Data}",
                 TransactionHash = hash,
             }),
-        ]);
+        ])
+        {
+            To = verdict.Transaction?.To?.ToString(),
+            Value = verdict.Transaction is { } shown ? (BigInteger)shown.Value : null,
+            Input = verdict.Transaction?.Data.ToString(),
+        };
     }
 }

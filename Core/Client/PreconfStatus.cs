@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Numerics;
 using System.Text.Json;
 using Nethereum.RPC.Eth.DTOs;
 
@@ -103,4 +104,14 @@ public sealed record BrokenPromise(PreconfStatus Lost, string Code, string Messa
 /// <param name="From">Its sender; null if the proof has only its hash.</param>
 /// <param name="Logs">Its logs, with address, topics and data. <c>DecodeAllEvents</c> takes them.</param>
 public sealed record VerifiedReceipt(
-    string Hash, PreconfStatus Status, bool Succeeded, string? From, IReadOnlyList<FilterLog> Logs);
+    string Hash, PreconfStatus Status, bool Succeeded, string? From, IReadOnlyList<FilterLog> Logs)
+{
+    /// <summary>Its receiver, in lower case; null as for the sender, and for a creation.</summary>
+    public string? To { get; init; }
+
+    /// <summary>The wei that it pays; null as for the sender.</summary>
+    public BigInteger? Value { get; init; }
+
+    /// <summary>Its calldata in hex; null as for the sender.</summary>
+    public string? Input { get; init; }
+}

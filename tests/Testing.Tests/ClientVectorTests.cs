@@ -44,12 +44,16 @@ public sealed partial class ClientVectorTests
             Assert.Equal($"{vector["gives"]}", await asked);
         }
 
+        static string Describe(VerifiedReceipt paid) => $"{paid.To} {paid.Value} {paid.Input}";
+
         async Task<string> AskAsync() => $"{vector["ask"]}" switch
         {
             "balance" => $"{await client.GetVerifiedBalanceAsync(till, Token)}",
             "nonce" => $"{await client.GetVerifiedNonceAsync(till, Token)}",
             "storage" => $"{await client.GetVerifiedStorageAsync(till, 0, Token)}",
             "code" => await client.GetVerifiedCodeAsync(till, Token),
+            "payment" => Describe(
+                await client.GetVerifiedReceiptAsync($"{Vectors["hash"]}", cancellationToken: Token)),
             var status => string.Join(' ', (await client.GetVerifiedReceiptAsync(
                     $"{vector["hash"] ?? Vectors["hash"]}", Enum.Parse<PreconfStatus>(status, true), null, Token))
                 .Logs.Select(static log => $"{log.Address} {string.Join(' ', log.Topics)} {log.Data}")),

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
 
 namespace Cloud.Protocol.Proofs;
 
@@ -21,6 +22,9 @@ public sealed record ProofVerdict(ImmutableArray<RungVerdict> Rungs, Hash256? Co
 
     /// <summary>Who signed the transaction; null unless the proof is valid and has the transaction's bytes.</summary>
     public Address? Sender { get; init; }
+
+    /// <summary>Its receiver, value and calldata; null as for the sender.</summary>
+    public Transaction? Transaction { get; init; }
 
     /// <summary>The transaction's receipt; null unless the proof is valid and has it.</summary>
     public Receipt? Receipt { get; init; }

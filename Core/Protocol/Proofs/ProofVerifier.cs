@@ -57,8 +57,10 @@ public sealed class ProofVerifier
 
         // A flashblock's certificate says nothing of the sealed block that has the receipt.
         bool isLoose = proof.Rungs is [.., ProofRung.AttestedFlashblock];
+        Transaction? shown =
+            (Transaction.Decode(walk.Raw.Span, AnyTransaction) as TransactionDecoding.Decoded)?.Transaction;
         return verdict.IsValid
-            ? verdict with { Sender = SenderOf(walk.Raw), Receipt = isLoose ? null : walk.Receipt }
+            ? verdict with { Transaction = shown, Sender = SenderOf(shown), Receipt = isLoose ? null : walk.Receipt }
             : verdict;
     }
 
@@ -74,8 +76,7 @@ public sealed class ProofVerifier
         return verdict.IsValid ? null : verdict.IsSound ? "no committee is trusted" : verdict.Detail;
     }
 
-    private Address? SenderOf(Bytes raw) =>
-        Transaction.Decode(raw.Span, AnyTransaction) is TransactionDecoding.Decoded { Transaction: var transaction }
+    private Address? SenderOf(Transaction? transaction) => transaction is not null
         && (_trust.Signatures is { } scheme && transaction.Deposit is null
             ? scheme.TryRecover(transaction.Fields.SigningHash(), transaction.Signature, out Address sender)
             : transaction.TryGetSender(out sender)) ? sender : null;

@@ -39,6 +39,9 @@ try {
     if (verdict.sender !== null) {
       console.log(`sender     ${verdict.sender}`);
     }
+    if (verdict.call !== null) {
+      console.log(`pays       ${verdict.call.value} wei to ${verdict.call.to ?? 'a new contract'}`);
+    }
     for (const log of verdict.logs ?? []) {
       console.log(`log        ${[log.address, ...log.topics, log.data].join(' ')}`);
     }

@@ -61,6 +61,8 @@ export interface Verdict {
   committee: string | null;
   /** Who signed the transaction; null unless the proof is valid and has the transaction's bytes. */
   sender: string | null;
+  /** Its receiver, which is null for a creation, its wei as a decimal, and its calldata; null as for `sender`. */
+  call: { to: string | null; value: string; input: string } | null;
   /** Whether the transaction ran to its end; null unless the proof is valid and has the receipt. */
   succeeded: boolean | null;
   /** Null as for `succeeded`. */
@@ -167,6 +169,7 @@ export function verify(document: unknown, trust: Trust = {}): Verdict {
   return {
     rungs, transaction, chainId, rollup, committee: committee?.commitment ?? null,
     sender: isValid && walk.raw !== null ? senderOf(walk.raw) : null,
+    call: isValid && walk.raw !== null ? callOf(walk.raw) : null,
     succeeded: receipt?.succeeded ?? null, logs: receipt?.logs ?? null, isValid, proven,
   };
 }
@@ -619,6 +622,20 @@ function senderOf(raw: Uint8Array): string | null {
     const digest = keccak_256(concatBytes(type, encodeList([...field.slice(0, -3).map((item) => item.raw), ...tail])));
     const parity = type.length > 0 ? v : (v + 1n) % 2n;
     return recover(digest, concatBytes(word(r), word(s), Uint8Array.of(27 + Number(parity))));
+  } catch {
+    return null;
+  }
+}
+
+/** Null as for the sender. */
+function callOf(raw: Uint8Array): Verdict['call'] {
+  try {
+    const type = raw[0]! < 0x80 ? raw[0]! : 0;
+    const field = fields(decode(raw.subarray(type === 0 ? 0 : 1)));
+    const first = type === 0 ? 3 : type === 1 ? 4 : 5;
+    const places = type === 0x7e ? [2, 4, 7] : [first, first + 1, first + 2];
+    const [to, value, input] = places.map((place) => toHex(bytes(field[place]))) as [string, string, string];
+    return { to: to === '0x' ? null : to, value: `${BigInt(value === '0x' ? 0 : value)}`, input };
   } catch {
     return null;
   }

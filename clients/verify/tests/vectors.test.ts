@@ -33,6 +33,10 @@ async function ask(url: string, vector: Vector): Promise<unknown> {
     case 'nonce': return reader.getTransactionCount({ address });
     case 'storage': return BigInt((await reader.getStorageAt({ address, slot: '0x0' }))!);
     case 'code': return reader.getCode({ address });
+    case 'payment': {
+      const { to, value, input } = await preconfActions({ l1: url, rollup })(reader).getVerifiedReceipt({ hash });
+      return `${to} ${value} ${input}`;
+    }
     default: {
       const { logs } = await preconfActions({ l1: url, rollup })(reader)
         .getVerifiedReceipt({ hash: vector.hash ?? hash, status: vector.ask as Status });

@@ -126,6 +126,9 @@ public sealed class PlanFileTests : IDisposable
             }
 
             Directory.Move(Path.Combine(_folder, "parties"), Path.Combine(_folder, "elsewhere"));
+            Assert.Contains("has no domain", (await DeployAsync("--dry-run")).Errors, StringComparison.Ordinal);
+            string plan = await File.ReadAllTextAsync(PlanFile, token);
+            await File.WriteAllTextAsync(PlanFile, $"{{\"domain\": \"bakery.example\",{plan.TrimStart()[1..]}", token);
             Assert.Equal(0, (await DeployAsync("--dry-run")).Code);
         }
         finally

@@ -44,7 +44,10 @@ public sealed class ProxyAndAlertTests : IDisposable
         Assert.Contains("enough for", await _machine.RunAsync("cloud services systemd", 2), StringComparison.Ordinal);
         await _machine.RunAsync("mkdir ../away && mv parties/*second-prover-* ../away");
         Assert.Contains("several", await _machine.RunAsync("cloud services systemd", 2), StringComparison.Ordinal);
-        await _machine.RunAsync("mv parties/prover-* ../away && cloud services compose");
+        await _machine.RunAsync("mv parties/prover-* ../away");
+        string refusal = await _machine.RunAsync("PRECONF_ALERTS= cloud services shell", 2);
+        Assert.Contains("no alert reaches anybody", refusal, StringComparison.Ordinal);
+        await _machine.RunAsync("cloud services compose");
         Dictionary<string, Launch> containers = await _machine.ReadContainersAsync();
         Assert.Equal(Title, containers["node"].Variables["Gateway__Status__Name"]);
         await _machine.RunAsync("cloud services systemd");

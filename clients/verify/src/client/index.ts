@@ -39,9 +39,9 @@ export function preconfActions({ url, l1, rollup }: PreconfOptions = {}) {
       getStatus: ({ hash }: { hash: Hash }) => getStatus(gateway, hash),
       /** Waits until a status holds. With `verify`, its proof must hold too, and the result is the proven receipt. */
       waitForStatus: wait,
-      /** The receipt as a quorum has signed it, or as a higher `status` proves it. */
+      /** The receipt as a quorum has locked it, or as another `status` proves it. */
       getVerifiedReceipt: (parameters: Partial<WaitParameters> & { hash: Hash }) =>
-        wait({ ...parameters, status: parameters.status ?? 'attested', verify: true }),
+        wait({ ...parameters, status: parameters.status ?? 'locked', verify: true }),
       /** Reports each change until the transaction is finalized, or the returned function is called. */
       watchTransaction: (parameters: WatchTransactionParameters) => watchTransaction(gateway, parameters),
       /** Reports a contract's events once they have a status, and those that are taken back. */

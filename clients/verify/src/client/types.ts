@@ -50,6 +50,11 @@ export interface VerifiedReceipt {
   /** False only with `allowRevert`. */
   succeeded: boolean;
   logs: { address: Address; topics: [Hex, ...Hex[]] | []; data: Hex }[];
-  /** Null if the proof lacks the transaction's bytes, as that of `committed` does. */
+  /** This and the next three are null if the proof lacks the transaction's bytes, as that of `committed` does. */
   from: Address | null;
+  /** In lower case. Null also for a creation. */
+  to: Address | null;
+  /** In wei. */
+  value: bigint | null;
+  input: Hex | null;
 }

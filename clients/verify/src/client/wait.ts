@@ -148,12 +148,13 @@ function readWithoutTrust(proof: Proof): Verdict {
 }
 
 function receiptOf(proof: Proof, verdict: Verdict, hash: Hash, wanted: Status): VerifiedReceipt {
-  const { transaction, isValid, succeeded, logs, sender, rungs } = verdict;
+  const { transaction, isValid, succeeded, logs, sender, call, rungs } = verdict;
   const status = findVouching(proof, rungs.filter((rung) => rung.isValid).map((rung) => rung.status), wanted);
   if (!isValid || transaction !== hash.toLowerCase() || status === undefined || succeeded === null) {
     const fault = rungs.find((rung) => rung.fault !== null)?.detail
       ?? `it shows ${succeeded === null ? 'no receipt' : verdict.proven} for ${transaction}`;
     throw new VerificationError(`The gateway's proof that ${hash} is ${wanted} does not hold: ${fault}.`);
   }
-  return { hash, status, succeeded, logs: logs as VerifiedReceipt['logs'], from: sender as VerifiedReceipt['from'] };
+  const [to, value, input] = [call?.to ?? null, call && BigInt(call.value), call?.input ?? null];
+  return { hash, status, succeeded, logs, from: sender, to, value, input } as VerifiedReceipt;
 }

@@ -65,7 +65,8 @@ test('a payment is reported from its flashblock on, and has a verified receipt a
     const logs = receipt.logs.map((log) => decodeEventLog({ abi, ...log }).args);
     assert.deepEqual(logs, [{ from: account.address, value: 7n }]);
   }
-  assert.equal((await client.getVerifiedReceipt({ hash: paid })).from, account.address.toLowerCase());
+  const { from, to, value } = await client.getVerifiedReceipt({ hash: paid });
+  assert.deepEqual([from, to, value], [account.address.toLowerCase(), till.toLowerCase(), 7n]);
   assert.deepEqual(events, [7n]);
 });
 
@@ -112,7 +113,8 @@ test('a false balance, storage value, code, committee or an old block is refused
 
 test('a false receipt, log, status or committee is refused, and so is the proof of another transaction', async (t) => {
   const ask = async (change: (answer: string) => string) =>
-    preconfActions({ ...anchor, url: await liar(t, change) })(client).getVerifiedReceipt({ hash: paid });
+    preconfActions({ ...anchor, url: await liar(t, change) })(client)
+      .getVerifiedReceipt({ hash: paid, status: 'attested' });
   const inReceipt = (from: RegExp | string, to: string) => (answer: string) =>
     answer.replace(/"receipt":"0x[^"]*"/, (receipt) => receipt.replace(from, to));
 
@@ -139,8 +141,9 @@ test('a gateway can hide neither a revert nor a veto from a verified wait', asyn
   const failed = await client.sendTransaction({ chain: null, to: till, gas: 21_010n });
   const hiding = await liar(t, (answer) => answer.replace('"reverted"', '"success"'));
   const { getVerifiedReceipt } = preconfActions({ ...anchor, url: hiding })(client);
-  await assert.rejects(getVerifiedReceipt({ hash: failed }), { name: 'RevertedError' });
-  assert.equal((await getVerifiedReceipt({ hash: failed, allowRevert: true })).succeeded, false);
+  const reverted = { hash: failed, status: 'attested' } as const;
+  await assert.rejects(getVerifiedReceipt(reverted), { name: 'RevertedError' });
+  assert.equal((await getVerifiedReceipt({ ...reverted, allowRevert: true })).succeeded, false);
 
   // An L1 on which the view of payouts shows a veto.
   const view = parseAbi(['function payoutOf(uint) view returns (uint, uint, uint, uint, bool, uint)']);

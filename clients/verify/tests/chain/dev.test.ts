@@ -96,7 +96,7 @@ test('both implementations prove the chain after every kind of cheat', async () 
   assert.equal((await client.waitForStatus({ hash, status: 'finalized', verify: true })).status, 'finalized');
   const proving = await (await fetch(`${chain.url}/api/v1/proving`)).json() as { secondThreshold: number };
   assert.equal(proving.secondThreshold, 1);
-  const { logs } = await client.getVerifiedReceipt({ hash: called });
+  const { logs } = await client.getVerifiedReceipt({ hash: called, status: 'attested' });
   assert.deepEqual(logs.map((log) => log.topics), [[pad(whale)]]);
   for (const failed of [tooMuch, reverted]) {
     assert.equal((await client.getTransactionReceipt({ hash: failed })).status, 'reverted');
