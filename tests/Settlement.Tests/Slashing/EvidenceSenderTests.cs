@@ -137,7 +137,7 @@ public sealed class EvidenceSenderTests : IAsyncLifetime
 
         sender.Learn(Offender, TwoChunks(8, 0));
         EvidenceStep? second = await sender.TickAsync(await ViewAsync(), Cancel);
-        Assert.Contains("ejected", Assert.IsType<EvidenceStep.Delayed>(second).Reason, StringComparison.Ordinal);
+        Assert.Contains("punished already", Assert.IsType<EvidenceStep.Delayed>(second).Reason, StringComparison.Ordinal);
         Assert.Single((await ViewAsync()).State.Punishments);
     }
 
