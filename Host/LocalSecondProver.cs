@@ -32,9 +32,9 @@ internal sealed class LocalSecondProver : IAsyncDisposable
             TimeProvider.System,
             _stop.Token);
 
-    /// <summary>A rollup whose proofs need it. Its blocks stay as short, and its gas target falls.</summary>
+    /// <summary>A rollup whose proofs need it. Its gas target falls.</summary>
     internal static RollupPlan AddTo(RollupPlan plan) =>
-        plan with { Chunk = plan.Chunk, Safeguards = plan.Safeguards with { SecondProvers = [Key.Address] } };
+        plan with { Safeguards = plan.Safeguards with { SecondProvers = [Key.Address] } };
 
     /// <summary>Starts it if the rollup needs it, so that a restart needs no option.</summary>
     /// <exception cref="RollupStartException">It is asked for, and the rollup was deployed without it.</exception>

@@ -43,6 +43,7 @@ run flood "$driven" "${bench[@]}" flood --short --cell mempool
 run ingest "$driven" "${bench[@]}" ingest --short --cell certified --port "$port"
 run pipeline "$driven" "${bench[@]}" pipeline --short
 run realistic "$driven" "${bench[@]}" realistic --short --state 100000 --cell warm --tps 10 --hold 5
+run second-prover "$driven" "${bench[@]}" second-prover --short
 run age "$driven" "${load[@]}" age --short --blocks 1000 --checkpoints 100 --accounts 1000 --deposits 10 --seconds 1
 run load "$driven" "${load[@]}" pipeline --validators 4 --tps 10 --slot 6 --seconds 6
 

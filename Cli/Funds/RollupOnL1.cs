@@ -27,6 +27,9 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
     /// <summary>The accounts of its block 0; none where only its address is known.</summary>
     public ImmutableArray<GenesisAccount> GenesisAccounts { get; init; } = [];
 
+    /// <summary>That of its genesis file; false where only its address is known.</summary>
+    public bool WeighsProverGas { get; init; }
+
     /// <summary>Chain id of its L2; null where only its address is known.</summary>
     public ulong? ChainId { get; init; }
 
@@ -58,6 +61,7 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
             ? found with
             {
                 GenesisAccounts = deployment?.Genesis.Accounts ?? [],
+                WeighsProverGas = deployment?.Genesis.WeighsProverGas == true,
                 ChainId = deployment?.Genesis.Chain.ChainId,
             }
             : new Refusal($"the rollup {address} on L1 (chain {chainId}) is not that of the data folder", Remedy);

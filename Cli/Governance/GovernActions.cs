@@ -164,6 +164,11 @@ internal sealed class GovernActions(Terminal terminal, RollupOnL1 rollup, Govern
         }
 
         Array.ForEach(risks, terminal.Warn);
+        if (!rollup.WeighsProverGas && PartyRules.FindUnweighed(change, state, details) is { } unweighed)
+        {
+            terminal.Warn(unweighed);
+        }
+
         return null;
     }
 

@@ -50,6 +50,9 @@ internal static class EngineJson
             ["maxData"] = Quantity((ulong)plan.Limits.Data),
             ["maxRawData"] = Quantity((ulong)plan.MaxRawData),
             ["maxTransactionGas"] = Quantity(plan.MaxTransactionGas),
+            ["slowGas"] = plan.Context.Pace is { } pace
+                ? new JsonObject { ["debt"] = Quantity(pace.Debt), ["room"] = Quantity(pace.Room) }
+                : null,
         },
     };
 

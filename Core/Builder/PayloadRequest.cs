@@ -51,6 +51,9 @@ internal sealed record PayloadRequest(ChunkPlan Plan, TimeSpan Interval)
                 PrevRandao = attributes.GetProperty("prevRandao").AsHash(),
                 ParentBeaconBlockRoot = attributes.GetProperty("parentBeaconBlockRoot").AsHash(),
                 Deposits = [.. attributes.GetProperty("transactions").EnumerateArray().Select(DepositOf)],
+                Pace = chunk.Optional("slowGas") is { } pace
+                    ? new(pace.GetProperty("debt").AsQuantity(), pace.GetProperty("room").AsQuantity())
+                    : null,
             },
             Limits = new ChunkLimits(
                 chunk.GetProperty("maxGas").AsQuantity(),

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using Cloud.Execution.Evm;
 using Cloud.Execution.Pool;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Primitives;
@@ -55,7 +54,7 @@ internal sealed class FeeMethods(ChainReader chain, RpcOptions options)
     {
         ExecutedBlock newest = view.Latest;
         if (newest.Header.GasUsed < newest.Header.GasLimit / 2 && (ulong)newest.Used.Data < dataTarget
-            && newest.Used.SlowGas < SlowGasWeights.LimitFor(newest.Header.GasLimit) / 2)
+            && newest.Used.SlowGasLoad < newest.Used.SlowGasLimit(newest.Header.GasLimit) / 2)
         {
             return LeastTip;
         }

@@ -186,8 +186,8 @@ internal sealed class BatchProducer(
     /// <remarks>The others would fall out again and again, and use up what this member may waste.</remarks>
     private static ulong RepeatGasAfter(ExecutedBlock newest)
     {
-        ulong limit = SlowGasWeights.LimitFor(newest.Header.GasLimit);
-        return newest.Used.SlowGas < limit ? ulong.MaxValue : limit / SlowGasWeights.Slowest;
+        ulong limit = newest.Used.SlowGasLimit(newest.Header.GasLimit);
+        return newest.Used.SlowGasLoad < limit ? ulong.MaxValue : limit / SlowGasWeights.Slowest;
     }
 
     /// <summary>Another member's batch gets one short chance with a transaction.</summary>

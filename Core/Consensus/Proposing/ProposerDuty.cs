@@ -85,6 +85,9 @@ internal sealed partial class ProposerDuty(
         : options.LongestRest > TimeSpan.Zero && scope.Now - sync.AwaitedAt > Attention
             ? DateTimeOffset.MinValue : follower.NewestTransactionAt;
 
+    private ProposerInput.TransactionsAvailable Available =>
+        new(Volatile.Read(ref _available), NewestTransactionAt, replica.Node.AwaitsLowerBaseFee);
+
     /// <summary>A slot has one, also if it is resumed by a process with another setting.</summary>
     private Address FeeRecipient =>
         _chunks.Count > 0 ? _chunks[0].Header.Block.FeeRecipient : options.FeeRecipient ?? self;
@@ -132,8 +135,7 @@ internal sealed partial class ProposerDuty(
         int before = Interlocked.Exchange(ref _available, count);
         if (_hasBegun && before < needed != count < needed)
         {
-            Post(() =>
-                Apply(new ProposerInput.TransactionsAvailable(Volatile.Read(ref _available), NewestTransactionAt)));
+            Post(() => Apply(Available));
         }
     }
 
@@ -211,7 +213,7 @@ internal sealed partial class ProposerDuty(
     {
         _available = Waiting;
         _hasBegun = true;
-        Apply(new ProposerInput.TransactionsAvailable(_available, NewestTransactionAt));
+        Apply(Available);
     }
 
     // The machine and its turns.
@@ -319,7 +321,7 @@ internal sealed partial class ProposerDuty(
     {
         if (options.LongestRest > TimeSpan.Zero)
         {
-            Apply(new ProposerInput.TransactionsAvailable(Volatile.Read(ref _available), NewestTransactionAt));
+            Apply(Available);
         }
     }
 

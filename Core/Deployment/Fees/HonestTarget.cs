@@ -1,6 +1,5 @@
 using Cloud.Deployment.Genesis;
 using Cloud.Execution.Building;
-using Cloud.Execution.Evm;
 using Cloud.L1.Transactions;
 using Cloud.Protocol.Primitives;
 
@@ -56,10 +55,10 @@ public sealed class HonestTarget(GenesisConfig genesis, int chunksPerSlot)
     /// <summary>The same, and at least EIP-1559 applied to the parent's slow gas.</summary>
     internal ulong For(ulong floor, in UInt256 baseFee, in ChunkLimits parent)
     {
-        ulong limit = SlowGasWeights.LimitFor(genesis.GasLimit);
+        ulong limit = parent.SlowGasLimit(genesis.GasLimit);
         return Math.Max(
             For(floor, baseFee, parent.Data),
-            Follow(baseFee, Math.Min(parent.SlowGas, limit), limit, genesis.Fees.Elasticity));
+            Follow(baseFee, Math.Min(parent.SlowGasLoad, limit), limit, genesis.Fees.Elasticity));
     }
 
     /// <summary>Whether a declared target raises the base fee beyond all that prices and use explain.</summary>

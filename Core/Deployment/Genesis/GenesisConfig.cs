@@ -48,6 +48,9 @@ public sealed record GenesisConfig
     /// <summary>Most transactions of a chunk, from 1 to <see cref="MessageLimits.MaxTransactionsPerChunk"/>.</summary>
     public int MaxTransactionsPerChunk { get; init; } = 16_384;
 
+    /// <summary>Whether slow gas includes the second prover's time. Only the committee reads this.</summary>
+    public bool WeighsProverGas { get; init; }
+
     /// <summary>How far the chain may run ahead of L1; null for a chain that does not.</summary>
     public BacklogRules? Backlog { get; init; }
 

@@ -143,6 +143,11 @@ public static class GenesisFile
             file["longestRest"] = rest.TotalSeconds;
         }
 
+        if (genesis.WeighsProverGas)
+        {
+            file["weighsProverGas"] = true;
+        }
+
         if (genesis.Fees.HasTarget)
         {
             file["fees"]!["target"] = true;
@@ -222,6 +227,7 @@ public static class GenesisFile
                     Number(Required(backlog, "forcedAfter"), "backlog.forcedAfter"))
                 : null,
             LongestRest = Seconds(file, "longestRest"),
+            WeighsProverGas = Optional(file, "weighsProverGas") is { } weighs && Flag(weighs, "weighsProverGas"),
             Batches = Optional(file, "batches") is { } batches ? Batches(batches) : null,
             Accounts = Optional(file, "alloc") is { } alloc ? ReadAccounts(alloc) : [],
         };

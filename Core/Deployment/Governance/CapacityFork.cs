@@ -27,9 +27,15 @@ internal sealed partial record CapacityFork(bool IsGas, ulong PerSecond)
     /// <summary>The largest number that is exact in JavaScript.</summary>
     private const ulong Most = (1UL << 53) - 1;
 
+    /// <summary>Whether slow gas includes prover gas from then on, for good. Derivation ignores that.</summary>
+    internal bool IsWeighed { get; init; }
+
     /// <summary>Reads a name; null for one that sets no capacity.</summary>
     internal static CapacityFork? Of(string name) => Form().Match(name) is { Success: true, Groups: var parts }
         ? new(parts[1].Value == "gas", ulong.Parse(parts[2].Value, CultureInfo.InvariantCulture))
+        {
+            IsWeighed = (parts[1].Value, parts[3].Value) is ("gas", "-weighed"),
+        }
         : null;
 
     /// <summary>Gives a genesis the limits of this fork.</summary>
@@ -49,6 +55,7 @@ internal sealed partial record CapacityFork(bool IsGas, ulong PerSecond)
         return genesis with
         {
             GasLimit = ofBlock,
+            WeighsProverGas = genesis.WeighsProverGas || IsWeighed,
             SlotLimits = slot with { Gas = ofSlot, Transactions = ofSlot / IntrinsicGas.Base },
         };
 
@@ -57,8 +64,12 @@ internal sealed partial record CapacityFork(bool IsGas, ulong PerSecond)
     }
 
     /// <summary>Such as <c>a gas target of 75 Mgas/s</c>.</summary>
-    public override string ToString() =>
-        IsGas ? $"a gas target of {PerSecond} Mgas/s" : $"a data limit of {PerSecond} kB/s";
+    public override string ToString() => this switch
+    {
+        { IsWeighed: true } => $"a gas target of {PerSecond} Mgas/s, weighed for second provers",
+        { IsGas: true } => $"a gas target of {PerSecond} Mgas/s",
+        _ => $"a data limit of {PerSecond} kB/s",
+    };
 
     [GeneratedRegex(@"^(gas|data)-([1-9][0-9]{0,4})(-[a-z]+)?\z")]
     private static partial Regex Form();

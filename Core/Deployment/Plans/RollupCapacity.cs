@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Genesis;
+using Cloud.Execution.Evm;
 using Cloud.L1.Blobs;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Deposits;
@@ -17,8 +18,11 @@ public sealed record RollupCapacity
     /// <summary>Most of <see cref="DataPerSecond"/>.</summary>
     public const int MaxData = 100_000;
 
-    /// <summary>The Mgas/s that <c>preconf-prover</c> sustains on its slowest gas (docs/benchmarks.md).</summary>
-    internal const int SecondProverMegagas = 1;
+    /// <summary>The Mgas/s that take half of one core of <c>preconf-prover</c>, where prover gas is weighed.</summary>
+    internal const int SecondProverMegagas = ProverGasWeights.OfCore / 2_000_000;
+
+    /// <summary>The Mgas/s that it sustains on its slowest gas, and so where prover gas is not weighed.</summary>
+    internal const int UnweighedMegagas = 1;
 
     // The target of L1's blocks is 14 blobs. What is not needed costs nothing.
     private const int BlobsPerL1Block = 9;
@@ -69,15 +73,13 @@ public sealed record RollupCapacity
             Blobs = blobs ?? Blobs,
         };
 
-    /// <summary>The same with the gas target of second provers, unless somebody has chosen one.</summary>
-    internal RollupCapacity ForSecondProvers(TimeSpan chunk) =>
-        this with { MegagasPerSecond = _megagas ?? Math.Max(SecondProverMegagas, LeastMegagas(chunk)) };
+    /// <summary>The same with another gas target, unless somebody has chosen one.</summary>
+    internal RollupCapacity ByDefault(int megagas) => this with { MegagasPerSecond = _megagas ?? megagas };
 
     /// <summary>The default chunk: the fewest seconds that give a block its room, and let blocks fill a slot.</summary>
-    internal TimeSpan ShortestChunk(TimeSpan slot, bool hasSecondProvers)
+    internal TimeSpan ShortestChunk(TimeSpan slot)
     {
-        int megagas = hasSecondProvers ? _megagas ?? SecondProverMegagas : MegagasPerSecond;
-        double forGas = Math.Min(MegagasOfBlock / Math.Max(1, megagas), slot.TotalSeconds);
+        double forGas = Math.Min(MegagasOfBlock / Math.Max(1, MegagasPerSecond), slot.TotalSeconds);
         double forSlot = slot.TotalSeconds / ConsensusTiming.LargestMaxChunksPerSlot;
         return TimeSpan.FromSeconds(Math.Max(1, Math.Ceiling(Math.Max(forGas, forSlot))));
     }

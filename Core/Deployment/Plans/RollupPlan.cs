@@ -36,7 +36,7 @@ public sealed record RollupPlan
     /// <summary>Duration of a chunk, at least a second. By default one, or more under a low gas target.</summary>
     public TimeSpan Chunk
     {
-        get => _chunk ?? _capacity.ShortestChunk(Slot, hasSecondProvers: !Safeguards.SecondProvers.IsEmpty);
+        get => _chunk ?? Capacity.ShortestChunk(Slot);
         init => _chunk = value;
     }
 
@@ -116,7 +116,7 @@ public sealed record RollupPlan
     /// <summary>How much it has room for. With second provers the default gas target is what they sustain.</summary>
     public RollupCapacity Capacity
     {
-        get => Safeguards.SecondProvers.IsEmpty ? _capacity : _capacity.ForSecondProvers(Chunk);
+        get => Safeguards.SecondProvers.IsEmpty ? _capacity : _capacity.ByDefault(RollupCapacity.SecondProverMegagas);
         init => _capacity = value;
     }
 
@@ -195,6 +195,10 @@ public sealed record RollupPlan
 
     internal IRollupContract Contract => ContractVersions.Of(Version);
 
+    internal bool WeighsProverGas => !Safeguards.SecondProvers.IsEmpty && !IsUnweighed;
+
+    private bool IsUnweighed { get; init; }
+
     private PublicPeriods? Periods => IsOnPublicL1 ? Contract.Periods : null;
 
     private int CommitteeLag => Backlog.CommitteeLag;
@@ -210,6 +214,16 @@ public sealed record RollupPlan
     /// <param name="l1ChainId">Its chain id.</param>
     /// <returns>True for 31337 and 1337.</returns>
     public static bool IsDevelopmentChain(ulong l1ChainId) => l1ChainId is 31_337 or 1_337;
+
+    /// <summary>The plan of a deployment whose genesis file was fixed before prover gas was weighed.</summary>
+    internal RollupPlan Unweighed()
+    {
+        TimeSpan chunk = _chunk ?? TimeSpan.FromSeconds(6);
+        int megagas = Math.Max(RollupCapacity.UnweighedMegagas, RollupCapacity.LeastMegagas(chunk));
+        return WeighsProverGas
+            ? this with { Chunk = chunk, Capacity = _capacity.ByDefault(megagas), IsUnweighed = true }
+            : this;
+    }
 
     /// <summary>The timing values with a start.</summary>
     /// <param name="genesis">Start of slot 0, on a whole second.</param>
@@ -298,7 +312,7 @@ public sealed record RollupPlan
         {
             risks = risks.Append(
                 $"the gas target is above the {RollupCapacity.SecondProverMegagas} Mgas/s that a second prover "
-                + "sustains on one core, so slow gas can hold proofs up; give those provers more cores, and a gateway");
+                + "sustains on one core; give those provers a core for each such amount, and a gateway");
         }
 
         // See TARGET_BLOCK_GAS in contracts/src/InboxModule.sol.

@@ -11,5 +11,12 @@ internal static class ResumedPlans
     /// <returns>The same plan where the folder has no unfinished deployment.</returns>
     /// <exception cref="Storage.StorageException">The record of the deployment cannot be read.</exception>
     public static RollupPlan Resuming(this RollupPlan plan, string dataFolder) =>
-        DeploymentRecord.Load(dataFolder) is { } record ? plan with { Version = record.Version } : plan;
+        DeploymentRecord.Load(dataFolder) switch
+        {
+            null => plan,
+
+            // The release that added this predeploy began to weigh prover gas too.
+            { HasAccount7702: false } record => plan.Unweighed() with { Version = record.Version },
+            var record => plan with { Version = record.Version },
+        };
 }

@@ -237,6 +237,7 @@ public sealed class RollupProvisioner
             Fees = FeeRules.ForNewRollup(record?.InitialBaseFee ?? FeeTerms.Default.MinFloor),
             Backlog = plan.Backlog.Rules,
             LongestRest = plan.LongestRest,
+            WeighsProverGas = plan.WeighsProverGas,
             Accounts = record is { FillsReserved: false } ? accounts : Predeploys.FillReserved(accounts),
         });
     }

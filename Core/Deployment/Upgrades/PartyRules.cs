@@ -10,13 +10,21 @@ internal static class PartyRules
     private const string NoJudge = "A veto stands, and this change would leave no standby to decide it.";
 
     private static readonly string SlowerProofs =
-        $"second provers sustain {RollupCapacity.SecondProverMegagas} Mgas/s on one core; if the gas target is "
-        + $"higher, schedule the fork gas-{RollupCapacity.SecondProverMegagas} too";
+        $"second provers sustain {RollupCapacity.SecondProverMegagas} Mgas/s on one core, and only if their time is "
+        + $"weighed; schedule the fork gas-{RollupCapacity.SecondProverMegagas}-weighed too";
 
-    /// <summary>Whether a change names provers, the standby, the council or the owner.</summary>
+    /// <summary>Whether a change names provers, the standby, the council or the owner, or burdens provers.</summary>
     internal static bool Concern(GovernedChange change) => change.Parts().Any(static part => part
         is GovernedChange.SetVerifier or GovernedChange.SetStandby or GovernedChange.SetCouncil
-        or GovernedChange.SetOwner);
+        or GovernedChange.SetOwner || OutrunsSecondProvers(part));
+
+    /// <summary>Warns of a gas target that second provers cannot follow, since their time is not weighed.</summary>
+    internal static string? FindUnweighed(GovernedChange change, GovernanceState state, GovernanceDetails details) =>
+        details.Provers?.SecondCount > 0 && change.Parts().Any(OutrunsSecondProvers)
+        && !state.Forks.Any(static fork => fork.Capacity is { IsWeighed: true })
+            ? $"second provers sustain only {RollupCapacity.UnweighedMegagas} Mgas/s, unless the genesis file has "
+                + "weighsProverGas; end the fork's name with -weighed"
+            : null;
 
     /// <summary>The faults and risks that a change adds. Those that are there already must not block a mend.</summary>
     /// <remarks>
@@ -62,6 +70,11 @@ internal static class PartyRules
         string? FindAdded(GuardingParties from, GuardingParties to) =>
             (isMend ? to with { Reserve = null } : to).Faults().Except(from.Faults()).FirstOrDefault();
     }
+
+    private static bool OutrunsSecondProvers(GovernedChange part) => part is GovernedChange.SetFork
+    {
+        Fork: { Time: > 0, Capacity: { IsGas: true, IsWeighed: false, PerSecond: > RollupCapacity.UnweighedMegagas } },
+    };
 
     private static GuardingParties Apply(GuardingParties parties, Address standby, IEnumerable<GovernedChange> parts)
     {

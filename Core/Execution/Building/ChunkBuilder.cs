@@ -63,8 +63,8 @@ public sealed partial class ChunkBuilder : IDisposable
         _plan = plan;
         _pool = pool;
         _time = time;
-        _slowGas = new SlowGasBudget(plan);
         _execution = new ChunkExecution(plan.Parent, plan.Context, overlapRoot: true);
+        _slowGas = new SlowGasBudget(plan, _execution);
         _pace = new FlashblockPace(plan.FlashblockSpacing, time);
         if (runDeposits)
         {

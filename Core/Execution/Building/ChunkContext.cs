@@ -57,6 +57,9 @@ public sealed record ChunkContext
     /// <summary>Whether data counts as it lands in blobs, and not as long as it is.</summary>
     public bool CountsPackedData { get; init; }
 
+    /// <summary>Null where slow gas is only the node's time. It does not change the block.</summary>
+    internal ProverPace? Pace { get; init; }
+
     /// <summary>The fork in force.</summary>
     public Fork Fork => Chain.ForkAt(Timestamp);
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
+using Cloud.Execution.Evm;
 using Cloud.Execution.Evm.Journal;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
@@ -35,6 +36,7 @@ internal sealed partial class ChunkExecution : IDisposable
     private ChunkLimits _depositsUsed;
     private long _data;
     private long _signedBytes;
+    private ulong _slowGas;
     private int _closed;
     private bool _isAnyLayered;
     private bool _isRunnerSound = true;
@@ -65,7 +67,16 @@ internal sealed partial class ChunkExecution : IDisposable
     public IReadOnlyList<Receipt> Receipts => _receipts;
 
     /// <summary>What the block uses.</summary>
-    public ChunkLimits Used => new(_runner.GasUsed, _transactions.Count, _data) { SlowGas = _runner.SlowGas };
+    public ChunkLimits Used =>
+        new(_runner.GasUsed, _transactions.Count, _data) { SlowGas = _slowGas, Pace = Context.Pace };
+
+    /// <summary>The slow gas that holds signed transactions back: their own, and the debt before the block.</summary>
+    public ulong SignedSlowGas => Used.SlowGasLoad - _depositsUsed.SlowGas;
+
+    /// <summary>The highest gas limit with which a transaction or bundle surely leaves its slot provable.</summary>
+    public ulong ProvableGas => Context.Pace is { Room: var room }
+        ? (room - Math.Min(room, _slowGas)) / ProverGasWeights.Heaviest
+        : ulong.MaxValue;
 
     /// <summary>What deposits use: no budget holds them.</summary>
     public ChunkLimits UsedByDeposits => _depositsUsed;
@@ -76,7 +87,7 @@ internal sealed partial class ChunkExecution : IDisposable
     {
         ChunkLimits used = Used.Minus(in _depositsUsed);
         long scaled = (long)((Int128)_signedBytes * plan.Limits.Data / Math.Max(1, plan.MaxRawData));
-        return used with { Data = Math.Max(used.Data, scaled), SlowGas = _runner.SlowGas - _depositsUsed.SlowGas };
+        return used with { Data = Math.Max(used.Data, scaled), SlowGas = SignedSlowGas };
     }
 
     /// <summary>Runs a transaction, and keeps it where it can be part of the block.</summary>
@@ -95,11 +106,13 @@ internal sealed partial class ChunkExecution : IDisposable
                 new TransactionRefusal.TooLarge(transaction.Raw.Length, TransactionRules.DefaultMaxLength)));
         }
 
+        (ulong slowGas, ulong proverGas) = (_runner.SlowGas, _runner.ProverGas);
         _isRunnerSound = false;
         TransactionResult result = Run(transaction, in sender);
         _isRunnerSound = true;
         if (result is TransactionResult.Included included)
         {
+            _slowGas += Weigh(transaction, _runner.SlowGas - slowGas, _runner.ProverGas - proverGas);
             _transactions.Add(transaction);
             _senders.Add(sender);
             _receipts.Add(included.Receipt);
@@ -232,6 +245,19 @@ internal sealed partial class ChunkExecution : IDisposable
         {
             _runner.Dispose();
         }
+    }
+
+    /// <summary>With second provers a transaction counts for whom it fills more of the block: them, or the node.</summary>
+    private ulong Weigh(Transaction transaction, ulong slowGas, ulong proverGas)
+    {
+        if (Context.Pace is null)
+        {
+            return slowGas;
+        }
+
+        UInt128 ofNode = (UInt128)slowGas * Context.GasLimit / SlowGasWeights.LimitFor(Context.GasLimit);
+        return (ulong)UInt128.Min(
+            UInt128.Max(ofNode, proverGas), (UInt128)transaction.GasLimit * ProverGasWeights.Heaviest);
     }
 
     private Hash256 AppendTransactions()

@@ -16,7 +16,7 @@ namespace Cloud.Execution.Evm;
 /// Operands of PUSH stand in the stream in the machine's byte order. Arithmetic on constants is done here; a PUSH with the instruction that takes its word, a
 /// comparison with the jump that it decides, and SWAP with POP become one instruction. What is charged and checked stays that of the bytecode.
 /// </para>
-/// <para>In stepwise form each instruction is a block of its own, with a trace instruction in front, so that a tracer sees exact gas; the interpreter is the same. That form is 16 times as long as the bytecode, so it exists only in pieces.</para>
+/// <para>In stepwise form each instruction is a block of its own, with a trace instruction in front, so that a tracer sees exact gas; the interpreter is the same. That form is 18 times as long as the bytecode, so it exists only in pieces.</para>
 /// </remarks>
 internal sealed unsafe class CodeCompiler
 {
@@ -47,6 +47,7 @@ internal sealed unsafe class CodeCompiler
     private byte* _end;
     private byte* _header;
     private uint _gas;
+    private int _proverGas;
     private int _height;
     private int _required;
     private int _growth;
@@ -210,7 +211,7 @@ internal sealed unsafe class CodeCompiler
         _starts.Clear();
         _end += Instruction.BlockLength;
         _gas = 0;
-        _height = _required = _growth = 0;
+        _height = _required = _growth = _proverGas = 0;
     }
 
     private void CloseBlock()
@@ -219,12 +220,14 @@ internal sealed unsafe class CodeCompiler
         Unsafe.WriteUnaligned(_header + 1, _gas);
         Unsafe.WriteUnaligned(_header + 5, (ushort)(_required * UInt256.Length));
         Unsafe.WriteUnaligned(_header + 7, (ushort)(_growth * UInt256.Length));
+        Unsafe.WriteUnaligned(_header + 9, (ushort)_proverGas);
     }
 
     private void Count(in OpcodeInfo info)
     {
         _instructions++;
         _gas += info.Gas;
+        _proverGas += info.ProverGas;
         _required = Math.Max(_required, info.Pops - _height);
         _height += info.Pushes - info.Pops;
         _growth = Math.Max(_growth, _height);

@@ -40,7 +40,7 @@ internal sealed unsafe class CompiledCode(ReadOnlyMemory<byte> code, OpcodeTable
     /// <summary>The whole translation, which the caller must release; null while it is not paid for.</summary>
     public Translation? TryRetainWhole()
     {
-        // Only a call's override or a genesis has longer code. It would make each thread's buffer 25 times as long.
+        // Only a call's override or a genesis has longer code. It would make each thread's buffer 29 times as long.
         if (_whole is null && _unpaid <= 0 && Length <= GasSchedule.MaxInitCodeSize)
         {
             lock (_gate)

@@ -6,7 +6,7 @@ namespace Cloud.Execution.Evm;
 /// </summary>
 internal static class Instruction
 {
-    /// <summary>Starts a block of straight-line code: u32 gas of the block, u16 bytes of stack that it needs, u16 bytes by which its stack grows.</summary>
+    /// <summary>Starts a block of straight-line code: u32 gas of the block, u16 bytes of stack that it needs, u16 bytes by which its stack grows, u16 prover gas.</summary>
     public const byte Block = (byte)Opcode.JumpDest;
 
     /// <summary>Pushes a u64 operand.</summary>
@@ -92,7 +92,7 @@ internal static class Instruction
     public const byte Swap2Pop = 0x29;
 
     /// <summary>Length of a block's header.</summary>
-    public const int BlockLength = 1 + sizeof(uint) + sizeof(ushort) + sizeof(ushort);
+    public const int BlockLength = 1 + sizeof(uint) + (3 * sizeof(ushort));
 
     /// <summary>Length of a trace instruction.</summary>
     public const int TraceLength = 1 + sizeof(uint) + 1;

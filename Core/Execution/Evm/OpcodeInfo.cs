@@ -6,7 +6,11 @@ namespace Cloud.Execution.Evm;
 /// <param name="Gas">Its price, without what depends on operands or state.</param>
 /// <param name="Flow">What it means for the flow of control.</param>
 /// <param name="IsDefined">Whether the fork has it.</param>
-internal readonly record struct OpcodeInfo(byte Pops, byte Pushes, ushort Gas, OpcodeFlow Flow, bool IsDefined);
+internal readonly record struct OpcodeInfo(byte Pops, byte Pushes, ushort Gas, OpcodeFlow Flow, bool IsDefined)
+{
+    /// <summary>See <see cref="ProverGasWeights"/>.</summary>
+    public ushort ProverGas { get; init; }
+}
 
 /// <summary>How an opcode shapes the blocks of straight-line code.</summary>
 internal enum OpcodeFlow : byte

@@ -125,5 +125,8 @@ internal sealed class OpcodeTable
         opcode is >= Opcode.Push1 and <= Opcode.Push32 ? 1 + (opcode - Opcode.Push0) : 1;
 
     private void Define(Opcode opcode, int pops, int pushes, int gas, OpcodeFlow flow = OpcodeFlow.Plain) =>
-        _infos[(byte)opcode] = new OpcodeInfo((byte)pops, (byte)pushes, (ushort)gas, flow, IsDefined: true);
+        _infos[(byte)opcode] = new OpcodeInfo((byte)pops, (byte)pushes, (ushort)gas, flow, IsDefined: true)
+        {
+            ProverGas = ProverGasWeights.Of(opcode),
+        };
 }

@@ -19,14 +19,11 @@ internal static class SlowGasWeights
     private const ulong LeastLimit = 30_000_000;
 
     // At the highest weight: a transaction of 30 million gas, deposits of 8 million, and 30 reserves of 0.8 million.
-    private const ulong MostOverrun = 620_000_000;
+    public const ulong MostOverrun = 620_000_000;
 
     /// <summary>For loading and analysing code. No cache lowers it, so that all nodes count the same.</summary>
     public static int OfCode(int length) => Math.Max(0, length - CompiledCode.PrepaidLength);
 
     /// <summary>The slow gas that fills a block with a limit on gas.</summary>
     public static ulong LimitFor(ulong gas) => Math.Max(gas / GasPerSlowGas, LeastLimit);
-
-    /// <summary>More than the limit, the reserves, the deposits and one transaction over them give a block.</summary>
-    public static ulong BeyondHonest(ulong gas) => (2 * LimitFor(gas)) + MostOverrun;
 }

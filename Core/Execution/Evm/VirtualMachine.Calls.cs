@@ -120,6 +120,7 @@ public sealed unsafe partial class VirtualMachine
         if (sendsValue)
         {
             gas -= GasSchedule.CallValue;
+            ProverGas += ProverGasWeights.ChangedKey;
             if (kind == CallKind.Call && target.IsEmpty)
             {
                 gas -= GasSchedule.NewAccount;
@@ -241,7 +242,7 @@ public sealed unsafe partial class VirtualMachine
         Exit exit;
         if (_precompiles.Find(target.Address) is { } precompile)
         {
-            exit = RunPrecompile(frame, precompile);
+            exit = RunPrecompile(frame, precompile, PrecompileTable.NumberOf(target.Address));
         }
         else if (source.HasCode && !(source != target && _precompiles.Find(source.Address) is not null))
         {
@@ -266,7 +267,7 @@ public sealed unsafe partial class VirtualMachine
         frame.ClearMemory();
     }
 
-    private Exit RunPrecompile(Frame frame, Precompile precompile)
+    private Exit RunPrecompile(Frame frame, Precompile precompile, int number)
     {
         ReadOnlySpan<byte> input = frame.InputSpan;
         long price = precompile.Gas(input);
@@ -278,6 +279,7 @@ public sealed unsafe partial class VirtualMachine
 
         frame.Gas -= price;
         SlowGas += price * precompile.SlowGasWeight;
+        ProverGas += price * ProverGasWeights.OfPrecompile(number);
         int room = precompile.OutputRoom(input);
         byte* output = Scratch(room);
         if (!precompile.TryRun(input, new Span<byte>(output, room), out int written))
@@ -403,6 +405,7 @@ public sealed unsafe partial class VirtualMachine
         // Init code runs once: it is not worth a place in the cache.
         frame.Code = frame.InitCode = new CompiledCode(initCode.ToArray(), _rules.Opcodes);
         SlowGas += SlowGasWeights.Slow * SlowGasWeights.OfCode(initCode.Length);
+        ProverGas += ProverGasWeights.OfCode(initCode.Length);
         Start(frame, stack);
         return null;
     }

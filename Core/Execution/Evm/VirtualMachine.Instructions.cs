@@ -290,6 +290,7 @@ public sealed unsafe partial class VirtualMachine
         if (original == slot.Current)
         {
             price += original.IsZero ? GasSchedule.StorageSet : GasSchedule.StorageReset;
+            ProverGas += ProverGasWeights.ChangedKey;
             refund = !original.IsZero && value.IsZero ? GasSchedule.StorageClearRefund : 0;
         }
         else

@@ -85,6 +85,7 @@ public sealed unsafe partial class VirtualMachine
                         goto OutOfGas;
                     }
 
+                    ProverGas += ProverGasWeights.ExponentByte * sp[-1].ByteLength;
                     Exp(sp);
                     ip++;
                     break;
@@ -530,6 +531,9 @@ public sealed unsafe partial class VirtualMachine
                 case Instruction.Block:
                 EnterBlock:
                     gas -= Unsafe.ReadUnaligned<uint>(ip + 1);
+
+                    // Also for a block that is refused, since the second prover runs it up to the fault.
+                    ProverGas += Unsafe.ReadUnaligned<ushort>(ip + 9);
                     long height = (byte*)sp - (byte*)frame.StackBase;
                     if (gas < 0 || height < Unsafe.ReadUnaligned<ushort>(ip + 5) || height + Unsafe.ReadUnaligned<ushort>(ip + 7) > _stackLimit)
                     {

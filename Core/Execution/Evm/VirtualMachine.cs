@@ -85,6 +85,9 @@ public sealed unsafe partial class VirtualMachine : IDisposable
     /// <summary>Of the transaction, with its frames that failed; see <see cref="SlowGasWeights"/>.</summary>
     internal long SlowGas { get; private set; }
 
+    /// <summary>The same for its opcodes, precompiles and code; see <see cref="ProverGasWeights"/>.</summary>
+    internal long ProverGas { get; private set; }
+
     /// <summary>Ends a running call with an <see cref="OperationCanceledException"/>, at its next jump or call.</summary>
     internal CancellationToken Cancellation { get; set; }
 
@@ -106,7 +109,7 @@ public sealed unsafe partial class VirtualMachine : IDisposable
     {
         _transaction = transaction;
         _originWord = Words.Of(transaction.Origin);
-        SlowGas = 0;
+        SlowGas = ProverGas = 0;
         _tracer = tracer;
         _stepwise = tracer is { WantsSteps: true };
     }
@@ -319,6 +322,7 @@ public sealed unsafe partial class VirtualMachine : IDisposable
         {
             account.Compiled = _cache.Get(account.CodeHash, _state.GetCode(account), _rules.Opcodes);
             SlowGas += SlowGasWeights.OfCode(account.Compiled.Length);
+            ProverGas += ProverGasWeights.OfCode(account.Compiled.Length);
         }
 
         return account.Compiled;

@@ -18,8 +18,8 @@ public sealed class DraftChunk : IDisposable
     public DraftChunk(ChunkPlan plan)
     {
         _plan = plan;
-        _slowGas = new SlowGasBudget(plan);
         _execution = new ChunkExecution(plan.Parent, plan.Context);
+        _slowGas = new SlowGasBudget(plan, _execution);
         foreach (Transaction deposit in plan.Context.Deposits)
         {
             _ = _execution.Execute(deposit, deposit.Deposit!.From);

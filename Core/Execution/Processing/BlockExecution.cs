@@ -38,6 +38,9 @@ public sealed partial class BlockExecution : IDisposable
     /// <summary>Of all transactions that ran since <see cref="Open"/>; see <see cref="SlowGasWeights"/>.</summary>
     internal ulong SlowGas { get; private set; }
 
+    /// <summary>The same for <see cref="ProverGasWeights"/>.</summary>
+    internal ulong ProverGas { get; private set; }
+
     /// <summary>Ends the calls of the blocks that are opened from now on. The runner is unsound afterwards.</summary>
     internal CancellationToken Cancellation { get; set; }
 
@@ -55,7 +58,7 @@ public sealed partial class BlockExecution : IDisposable
         _rules = rules;
         _block = block;
         GasUsed = gasUsed;
-        SlowGas = 0;
+        SlowGas = ProverGas = 0;
         if (!_machines.TryGetValue(rules.Fork, out VirtualMachine? machine))
         {
             machine = new VirtualMachine(rules, _cache);
@@ -346,6 +349,7 @@ public sealed partial class BlockExecution : IDisposable
     private ExecutionResult RunCall(
         TransactionFields fields, in Address sender, ulong nonce, in UInt256 price, ImmutableArray<Hash256> blobHashes, IntrinsicGas intrinsic, Tracer? tracer)
     {
+        long coldKeys = _state.ColdKeys;
         WarmUp(fields, sender);
         foreach (Authorization authorization in fields.Authorizations)
         {
@@ -356,6 +360,8 @@ public sealed partial class BlockExecution : IDisposable
         ExecutionResult result = _machine.Execute(
             new Message(sender, fields.To, fields.Value, fields.Data.Memory, (long)(fields.GasLimit - intrinsic.Standard), nonce));
         SlowGas += (ulong)_machine.SlowGas;
+        ProverGas += fields.GasLimit - (ulong)result.GasLeft + ProverGasWeights.Transaction
+            + (ulong)(_machine.ProverGas + ((_state.ColdKeys - coldKeys) * ProverGasWeights.ColdKey));
         return result;
     }
 

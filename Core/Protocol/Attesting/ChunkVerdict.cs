@@ -41,4 +41,7 @@ public enum ChunkVerdict
 
     /// <summary>It may be valid, but with it the slot may not fit into a checkpoint's blobs.</summary>
     Unpostable,
+
+    /// <summary>It is valid, but with it the slot has more slow gas than second provers are given.</summary>
+    Unprovable,
 }

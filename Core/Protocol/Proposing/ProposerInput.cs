@@ -23,7 +23,9 @@ public abstract record ProposerInput
     /// <summary>How many transactions could be in a chunk now.</summary>
     /// <param name="Count">The number.</param>
     /// <param name="NewestAt">When the newest transaction of the chain came into a chunk; null where that is long ago.</param>
-    public sealed record TransactionsAvailable(int Count, DateTimeOffset? NewestAt = null) : ProposerInput;
+    /// <param name="LowersBaseFee">Whether empty chunks are needed to lower the base fee.</param>
+    public sealed record TransactionsAvailable(int Count, DateTimeOffset? NewestAt = null, bool LowersBaseFee = false)
+        : ProposerInput;
 
     /// <summary>The builder sealed the chunk.</summary>
     /// <param name="Header">The chunk.</param>

@@ -21,6 +21,7 @@ public sealed class ProposerMachine
     private DateTimeOffset? _newestAt;
     private int _subSlot = -1;
     private bool _mayRest;
+    private bool _lowersBaseFee;
     private bool _isLastWindow;
     private bool _isSlotFull;
     private bool _isResumed;
@@ -55,6 +56,17 @@ public sealed class ProposerMachine
     /// <summary>Chunks that are sealed and stored.</summary>
     public int Chunks => _chunks.Count;
 
+    /// <summary>Whether a chain that is awake builds a chunk in a window although no transaction waits.</summary>
+    /// <remarks>Each header costs room in a blob, so two such chunks for each block of L1 are enough.</remarks>
+    /// <param name="subSlot">The window, from 0.</param>
+    /// <param name="timing">The rollup's.</param>
+    /// <returns>Always true where chunks are not shorter than that.</returns>
+    public static bool KeepsPaceIn(int subSlot, ConsensusTiming timing)
+    {
+        ArgumentNullException.ThrowIfNull(timing);
+        return subSlot % Math.Max(1, (int)(timing.L1Slot / 2 / timing.Chunk)) == 0;
+    }
+
     /// <summary>Takes an input.</summary>
     /// <param name="input">What happened.</param>
     /// <param name="now">The present.</param>
@@ -64,7 +76,7 @@ public sealed class ProposerMachine
         switch (input)
         {
             case ProposerInput.TransactionsAvailable available:
-                _available = available.Count;
+                (_available, _lowersBaseFee) = (available.Count, available.LowersBaseFee);
                 _newestAt = available.NewestAt ?? _newestAt;
                 Continue(now);
                 break;
@@ -203,7 +215,8 @@ public sealed class ProposerMachine
             }
 
             bool isFirst = _chunks.Count == 0;
-            bool isAwake = now - _newestAt < _options.StaysAwakeFor;
+            bool isAwake = now - _newestAt < _options.StaysAwakeFor
+                && (_lowersBaseFee || KeepsPaceIn(window.SubSlot, _timetable.Consensus.Timing));
             bool isForced = isAwake || (isFirst && window.IsLast && _options.BuildCheckpointIfEmpty && !_mayRest);
             int needed = isForced ? 0 : isFirst ? _options.MinTransactions : Math.Max(1, _options.MinTransactions);
             if (_available >= needed)

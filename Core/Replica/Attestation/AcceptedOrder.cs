@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Building;
-using Cloud.Execution.Evm;
 using Cloud.Execution.Ordering;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Blocks;
@@ -161,7 +160,7 @@ internal sealed class AcceptedOrder(
 
         // Nobody waits to the end for such a check, so each later flashblock would begin another beside it.
         bool isOpen = tree.Find(block.Hash) is null;
-        bool isAbusive = block.Used.SlowGas > SlowGasWeights.BeyondHonest(block.Header.GasLimit);
+        bool isAbusive = block.Used.IsBeyondHonest(block.Header.GasLimit);
         if ((isOpen && isAbusive) || pending.FindParent(block.Header.ParentHash) is not { } parent)
         {
             return Task.FromResult<OrderVerdict>(new OrderVerdict.Unknown());
@@ -178,6 +177,7 @@ internal sealed class AcceptedOrder(
             pending.HashesAbove(parent.Hash, parent.Header.Number), block.Header.ExtraData) with
         {
             Deposits = L1Inbox.Leading(block.Transactions),
+            Pace = block.Used.Pace,
         };
         Task<OrderVerdict> verdict = work.RunAsync(() => Task.FromResult(Check()));
         return (_repeated[block.Hash] = new(verdict, isAbusive ? AwaitInTimeAsync(verdict) : verdict)).InTime;

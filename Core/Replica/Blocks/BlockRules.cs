@@ -99,6 +99,21 @@ public sealed class BlockRules(GenesisConfig genesis, ConsensusTimetable timetab
         };
     }
 
+    /// <summary>The <see cref="ChunkContext.Pace"/> of a chunk. Only the committee applies it.</summary>
+    /// <param name="slot">The chunk's slot.</param>
+    /// <param name="parentSlot">That of the block below.</param>
+    /// <param name="parent">What the block below uses.</param>
+    internal ProverPace? PaceAfter(ulong slot, ulong? parentSlot, in ChunkLimits parent)
+    {
+        GenesisConfig limits = In(slot).Genesis;
+        if (parentSlot == slot && parent.Pace is { } before)
+        {
+            return before.After(parent.SlowGas, limits.GasLimit);
+        }
+
+        return limits.WeighsProverGas ? ProverPace.First(limits.SlotLimits.Gas) : null;
+    }
+
     /// <summary>Base fee of the block on top of another one.</summary>
     /// <param name="parent">Header of the block below.</param>
     /// <returns>In wei, never below <see cref="FeeRules.MinBaseFee"/>.</returns>

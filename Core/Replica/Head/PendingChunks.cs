@@ -201,7 +201,7 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
             return false;
         }
 
-        if (result is not VerificationResult.Valid { Chunk: var chunk })
+        if (result is not VerificationResult.Valid { Chunk: { Used.IsUnprovable: false } chunk })
         {
             session.IsBroken = true;
             return false;
@@ -285,6 +285,7 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
             HashesAbove(parent.Hash, parent.Header.Number), session.Base.ExtraData) with
         {
             Deposits = deposits is DepositOutcome.Expected expected ? expected.Transactions : [],
+            Pace = rules.PaceAfter(session.Slot, parent.Slot, parent.Used),
         };
         if (session.Base != context.ToBase() || deposits is not DepositOutcome.Expected)
         {

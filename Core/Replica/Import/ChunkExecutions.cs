@@ -260,6 +260,8 @@ internal sealed class ChunkExecutions(
             case OperationCanceledException when !work.IsAgreed:
             case VerificationResult.Valid when IsOvertaken(work, now):
                 return Overtaken;
+            case VerificationResult.Valid { Chunk.Used.IsUnprovable: true } when !work.IsAgreed && !journal.IsReplaying:
+                return new ChunkStep.Reject(ChunkVerdict.Unprovable, "its slot would take second provers too long");
             case VerificationResult.Valid { Chunk: var chunk }:
                 if (pending.Find(work.Header.Slot, work.Header.Index) is { IsBroken: false, Block: { IsComplete: true } shown } session && shown.Hash == work.BlockHash)
                 {
@@ -460,7 +462,11 @@ internal sealed class ChunkExecutions(
             Parent = parent.State,
             Context = rules.ContextOf(
                 parent.Header, parent.Hash, header.Slot, header.Index, header.Block.FeeRecipient,
-                pending.HashesAbove(parent.Hash, parent.Number), header.Block.ExtraData) with { Deposits = deposits },
+                pending.HashesAbove(parent.Hash, parent.Number), header.Block.ExtraData) with
+            {
+                Deposits = deposits,
+                Pace = rules.PaceAfter(header.Slot, parent.Slot, parent.Used),
+            },
             Limits = rules.In(header.Slot).LimitsAfter(in used),
             Header = header.Block,
             TransactionHashes = header.Transactions,

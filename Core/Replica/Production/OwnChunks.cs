@@ -104,7 +104,11 @@ internal sealed class OwnChunks(
             Parent = parent.State,
             Context = rules.ContextOf(
                 parent.Header, parent.Hash, request.Slot, request.Index, in feeRecipient,
-                pending.HashesAbove(parent.Hash, parent.Header.Number), extraData) with { Deposits = deposits },
+                pending.HashesAbove(parent.Hash, parent.Header.Number), extraData) with
+            {
+                Deposits = deposits,
+                Pace = rules.PaceAfter(request.Slot, parent.Slot, parent.Used),
+            },
             Limits = order?.Widen(request.Slot, share, rules.In(request.Slot).LimitsAfter(in used), now) ?? share,
             Schedule = timetable.Flashblocks(begun > earliest ? begun : earliest, request.Deadline, request.Index == 0),
             MaxTransactionGas = options.MaxTransactionGas,

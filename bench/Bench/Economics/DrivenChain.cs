@@ -129,7 +129,9 @@ internal sealed class DrivenChain : IBacklog, ILockedCheckpoints, IDisposable
     /// <param name="slot">The slot.</param>
     /// <param name="committee">Its committee.</param>
     /// <param name="traffic">Gives the transactions for the block's timestamp.</param>
-    public BuiltChunk Build(ulong slot, Committee committee, Func<ulong, IEnumerable<DemoCall>> traffic)
+    /// <param name="endsSlot">Whether it is the last one of a slot that is not full.</param>
+    public BuiltChunk Build(
+        ulong slot, Committee committee, Func<ulong, IEnumerable<DemoCall>> traffic, bool endsSlot = false)
     {
         (Address proposer, uint index, Hash256 parentHash) =
             (committee.ProposerAt(slot), (uint)_chunks.Count, _head.ComputeHash());
@@ -162,7 +164,7 @@ internal sealed class DrivenChain : IBacklog, ILockedCheckpoints, IDisposable
         }
 
         (_head, _state, _headData) = (built.Block.Header, ((WorldStateLayer)built.State).Layer, built.Used.Data);
-        bool isLast = index == _genesis.Timing.MaxChunksPerSlot - 1;
+        bool isLast = endsSlot || index == _genesis.Timing.MaxChunksPerSlot - 1;
         if (isLast && _world.TryFlatten(_state, _head.ComputeHash()))
         {
             _state = _world.Flattened;

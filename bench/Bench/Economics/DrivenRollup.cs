@@ -66,8 +66,6 @@ internal sealed class DrivenRollup : IDisposable
     /// <summary>The default rollup on Ethereum, with its periods spelled out for anvil's chain id.</summary>
     public static RollupPlan Usual { get; } = RollupPlan.On(RollupPlan.EthereumSlot) with
     {
-        // As with the second provers that a public L1 demands.
-        Chunk = TimeSpan.FromSeconds(6),
         MaxBacklog = TimeSpan.FromHours(1),
         ProofWindow = RollupPlan.On(RollupPlan.EthereumSlot).For(PublicChainId).ProofWindow,
     };

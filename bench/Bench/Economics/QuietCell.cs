@@ -5,6 +5,8 @@ using Cloud.L1.Contracts;
 using Cloud.L1.Transactions;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Proposing;
+using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
 using Cloud.Testing;
 using Cloud.Testing.Load;
@@ -17,12 +19,15 @@ internal sealed class QuietCell(DrivenRollup rollup, BenchRun bench)
 {
     private const double GoalEther = 0.02;
     private const ulong Gwei = 1_000_000_000;
-    private const ulong SecondsPerTransfer = 60;
+
+    // Just below a minute, so that most transfers fall between two empty chunks and need one of their own.
+    private const ulong SecondsPerTransfer = 59;
 
     /// <summary>Proofs after which the run ends. Each covers about four epochs.</summary>
     private const int Proofs = 2;
 
     private ulong _transfers;
+    private ulong _chunks;
 
     private RollupClock Clock => rollup.Clock;
 
@@ -47,11 +52,7 @@ internal sealed class QuietCell(DrivenRollup rollup, BenchRun bench)
 
             await rollup.MineAsync(Clock.StartOf(slot) + (Clock.SlotDuration / 2), cancellation);
             proven.Add(rollup.View.State.Proven.Record.Slot);
-            for (int i = 0; i < rollup.Genesis.Timing.MaxChunksPerSlot; i++)
-            {
-                _ = rollup.Chain.Build(slot, rollup.CommitteeOf(slot), TransfersAt);
-            }
-
+            BuildSlot(slot);
             await rollup.LockAsync(slot, cancellation);
             await rollup.PostAsync(cancellation);
         }
@@ -65,7 +66,7 @@ internal sealed class QuietCell(DrivenRollup rollup, BenchRun bench)
         double blobs = batches.Max(static one => one.Receipt.BlobGasUsed / BlobSidecar.GasPerBlob);
         bench.AddHigherIsBetter("quiet: epochs measured", "", (double)slot / Clock.EpochSlots);
         bench.AddHigherIsBetter("quiet: transfers a minute", "", _transfers * 60.0 / (slot * Clock.SlotDuration));
-        bench.AddHigherIsBetter("quiet: chunks of a slot", "", rollup.Genesis.Timing.MaxChunksPerSlot);
+        bench.AddHigherIsBetter("quiet: chunks of a slot", "", (double)_chunks / slot);
         bench.AddHigherIsBetter("quiet: slots of a batch, fewest", "", batches.Min(static one => one.Slots.Count()));
         bench.AddLowerIsBetter("quiet: blobs of a batch, most", "", blobs);
         bench.AddLowerIsBetter("quiet: fill of the last blob", "%", await FillAsync(batches[^1], cancellation));
@@ -73,12 +74,28 @@ internal sealed class QuietCell(DrivenRollup rollup, BenchRun bench)
         return ether <= GoalEther;
     }
 
-    private IEnumerable<DemoCall> TransfersAt(ulong timestamp)
+    /// <summary>The chain is always awake, so empty chunks keep the pace between the transfers.</summary>
+    private void BuildSlot(ulong slot)
     {
-        if (timestamp >= Clock.StartOf(0) + ((_transfers + 1) * SecondsPerTransfer))
+        ConsensusTiming timing = rollup.Genesis.Timing;
+        List<DemoCall[]> chunks = [];
+        for (int window = 0; window < timing.MaxChunksPerSlot; window++)
         {
-            Address to = new(Keccak256.Hash(BitConverter.GetBytes(_transfers++)).ToArray().AsSpan(12));
-            yield return new DemoCall(TestAccount.Of(0), to, [], IntrinsicGas.Base);
+            if (((timing.Slot * slot) + (timing.Chunk * window)).TotalSeconds >= (_transfers + 1) * SecondsPerTransfer)
+            {
+                Address to = new(Keccak256.Hash(BitConverter.GetBytes(_transfers++)).ToArray().AsSpan(12));
+                chunks.Add([new DemoCall(TestAccount.Of(0), to, [], IntrinsicGas.Base)]);
+            }
+            else if (ProposerMachine.KeepsPaceIn(window, timing))
+            {
+                chunks.Add([]);
+            }
+        }
+
+        foreach ((int index, DemoCall[] calls) in chunks.Index())
+        {
+            _ = rollup.Chain.Build(slot, rollup.CommitteeOf(slot), _ => calls, endsSlot: index == chunks.Count - 1);
+            _chunks++;
         }
     }
 

@@ -42,7 +42,7 @@ internal sealed class FloodSubject : ISubject
     ];
 
     // Transfers pay no higher tip than the flood.
-    private static readonly TransactionFields Transfer = new()
+    internal static TransactionFields Transfer { get; } = new()
     {
         ChainId = ChainId,
         GasLimit = 21_000,
@@ -73,11 +73,7 @@ internal sealed class FloodSubject : ISubject
     private static async Task<(bool IsMet, string Goal)[]> MeasureAsync(
         BenchRun bench, Kind kind, GasLoop loop, CancellationToken token)
     {
-        LoadAccount[] accounts =
-        [
-            .. Enumerable.Range(FirstAccount, Users + Flooders)
-                .Select(static number => new LoadAccount(Hex.Decode(TestAccount.Of(number).PrivateKey))),
-        ];
+        LoadAccount[] accounts = AccountsOf(Users + Flooders);
         await using LocalChain chain =
             await LocalChain.StartAsync(bench.Node, Committee, token, "--ingest", kind.Ingest);
         using HttpJsonRpc rpc = new(chain.RpcUrl, Flood, 1 << 20, TimeProvider.System);
@@ -115,15 +111,23 @@ internal sealed class FloodSubject : ISubject
             return sender;
         }
 
-        async Task<double> ReadAsync(string block, string field) => Convert.ToUInt64(
-            (await rpc.CallAsync("eth_getBlockByNumber", [block, false], token))
-                .GetProperty(field).GetString(),
-            16);
+        Task<double> ReadAsync(string block, string field) => FloodSubject.ReadAsync(rpc, block, field, token);
     }
+
+    internal static LoadAccount[] AccountsOf(int count) =>
+    [
+        .. Enumerable.Range(FirstAccount, count)
+            .Select(static number => new LoadAccount(Hex.Decode(TestAccount.Of(number).PrivateKey))),
+    ];
+
+    /// <summary>Reads a number of a block's header.</summary>
+    internal static async Task<double> ReadAsync(
+        HttpJsonRpc rpc, string block, string field, CancellationToken token) => Convert.ToUInt64(
+            (await rpc.CallAsync("eth_getBlockByNumber", [block, false], token)).GetProperty(field).GetString(), 16);
 
     /// <summary>Funds the accounts, and deploys the loop.</summary>
     /// <returns>A call of the loop, which has succeeded once.</returns>
-    private static async Task<TransactionFields> SetUpAsync(
+    internal static async Task<TransactionFields> SetUpAsync(
         HttpJsonRpc rpc, LoadAccount[] accounts, GasLoop loop, int gas, CancellationToken token)
     {
         const int LoaderLength = 13;

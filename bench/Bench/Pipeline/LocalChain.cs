@@ -13,6 +13,8 @@ internal sealed class LocalChain : IAsyncDisposable
         "dotnet", [program, "--data", _folder, "--listen", _address, "--committee", $"{committee}", .. options])
         .Start();
 
+    public string Folder => _folder;
+
     public Uri RpcUrl => new($"{_address}/rpc");
 
     /// <summary>Starts it, and waits until it accepts transactions.</summary>

@@ -22,7 +22,7 @@ function measure<Name extends keyof Subjects>(subject: Name, cores: number): Awa
 }
 
 function row(name: string, ...values: (string | number)[]): void {
-  console.log(name.padEnd(30) + values.map((value) => `${value}`.padStart(14)).join(''));
+  console.log(name.padEnd(32) + values.map((value) => `${value}`.padStart(14)).join(''));
 }
 
 async function mix(): Promise<void> {
@@ -38,9 +38,21 @@ async function mix(): Promise<void> {
   row('prover / plain ethereumjs', (one / plain).toFixed(2));
 }
 
+/** The node counts this prover's time in such gas. */
+const gasPerMicrosecond = 30;
+
 function gas(): void {
-  row('one core, the slowest first', 'Mgas/s');
-  for (const [name, rate] of measure('gas', 1)) row(name, rate.toFixed(1));
+  row('one core, the slowest first', 'Mgas/s', 'gas of a step', 'prover gas');
+  for (const [name, rate, step] of measure('gas', 1)) {
+    row(name, rate.toFixed(1), step, (step * gasPerMicrosecond / rate).toFixed(0));
+  }
+}
+
+function blocks(): void {
+  row('one core, with witness and store', 'µs', 'gas', 'prover gas');
+  for (const { name, microseconds, gas } of measure('blocks', 1)) {
+    row(name, microseconds.toFixed(0), gas.toFixed(0), (microseconds * gasPerMicrosecond).toFixed(0));
+  }
 }
 
 function age(): void {
@@ -50,11 +62,11 @@ function age(): void {
   }
 }
 
-const parts = new Map<string, () => unknown>(Object.entries({ mix, gas, age }));
+const parts = new Map<string, () => unknown>(Object.entries({ mix, gas, blocks, age }));
 const named = process.argv.slice(2).filter((word) => word !== '--short');
 const chosen = named.length > 0 ? named : [...parts.keys()];
 if (!chosen.every((name) => parts.has(name))) {
-  console.error('Usage: ./bench.sh prover [mix] [gas] [age] [--short]');
+  console.error('Usage: ./bench.sh prover [mix] [gas] [blocks] [age] [--short]');
   process.exit(2);
 }
 const folder = mkdtempSync(join(tmpdir(), 'preconf-prover-bench-'));

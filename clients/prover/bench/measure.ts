@@ -17,6 +17,7 @@ import { Store } from '../dist/state/store.js';
 import { build, gatewayOf } from '../tests/builder.js';
 import { genesis as vectorGenesis, messages, viewOf } from '../tests/fixtures.js';
 import { run } from '../tests/programs.js';
+import { costsOfBlocks } from './blocks.js';
 import { rateOf } from './rate.js';
 import { readRecording } from './recording.js';
 import { size } from './short.js';
@@ -57,14 +58,19 @@ async function prover() {
   return pass();
 }
 
-/** Mgas/s by CPU time, the slowest first. */
+/** Mgas/s by CPU time, the slowest first, with the gas of one step. */
 async function gas() {
   const machine = new Machine(1n, true);
-  const rates: [string, number][] = [];
+  const rates: [string, number, number][] = [];
   for (const [name, program] of Object.entries(workloads).slice(0, size(Infinity, 1))) {
     await run(machine, program, 1_000_000n);
-    const { megagas = 1 } = program;
-    rates.push([name, (await rateOf(megagas, () => run(machine, program, BigInt(megagas * 1e6 + 21_000)))).cpu]);
+    const { megagas = 1, setup, step, data = '' } = program;
+    // Calldata's own gas takes no time, and its floor would hide the gas of a step.
+    const gasOf = async (steps: number) => Number((await run(
+      machine, { ...program, code: `${setup} ${step.repeat(steps)} 5f 620a0000 52` }, 100_000_000n)).gasUsed);
+    const limit = BigInt(megagas * 1e6 + 21_000 + 8 * data.length);
+    const rate = async () => (await rateOf(megagas, () => run(machine, program, limit))).cpu;
+    rates.push([name, Math.max(await rate(), await rate()), await gasOf(2) - await gasOf(1)]);
   }
   return rates.sort(([, a], [, b]) => a - b);
 }
@@ -93,7 +99,7 @@ async function age() {
   return samples;
 }
 
-const subjects = { prover, gas, age };
+const subjects = { prover, gas, age, blocks: () => costsOfBlocks(store) };
 export type Subjects = typeof subjects;
 
 process.stdout.write(JSON.stringify(await subjects[subject]()), () => process.exit(0));

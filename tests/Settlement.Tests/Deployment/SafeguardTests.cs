@@ -1,8 +1,11 @@
+using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Upgrades;
 using Cloud.L1.Contracts;
+using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo.Rollups;
 
@@ -115,7 +118,8 @@ public sealed class SafeguardTests
     [InlineData(false, null, 1)]
     [InlineData(false, 2, 3)]
     [InlineData(true, 6, 1)]
-    [InlineData(true, null, 6)]
+    [InlineData(true, 1, 6)]
+    [InlineData(true, null, 1)]
     public void Blocks_take_a_second_unless_the_gas_target_leaves_no_room(bool hasSecond, int? megagas, int seconds)
     {
         RollupPlan plan = Mainnet with
@@ -136,8 +140,51 @@ public sealed class SafeguardTests
         Assert.Equal(150, plan.Capacity.MegagasPerSecond);
         plan = plan with { Safeguards = new() { SecondProvers = [First] } };
         Assert.Equal(RollupCapacity.SecondProverMegagas, plan.Capacity.MegagasPerSecond);
-        Assert.InRange((plan with { Chunk = TimeSpan.FromSeconds(1) }).Capacity.MegagasPerSecond, 4, 149);
+        Assert.True(plan.WeighsProverGas);
+        Assert.InRange(
+            2e6 * plan.Capacity.MegagasPerSecond * plan.Chunk.TotalSeconds,
+            DepositLimits.Default.Gas + TransactionFields.MaxGasLimit,
+            double.MaxValue);
         Assert.Equal(150, (plan with { Capacity = plan.Capacity.With(150, null, null) }).Capacity.MegagasPerSecond);
+    }
+
+    [Fact]
+    public void A_deployment_that_began_without_prover_gas_keeps_its_blocks_and_its_gas_target()
+    {
+        RollupPlan plan = (Mainnet with { Safeguards = new() { SecondProvers = [First] } }).Unweighed();
+        Assert.Equal((6, 1, false), (plan.Chunk.TotalSeconds, plan.Capacity.MegagasPerSecond, plan.WeighsProverGas));
+    }
+
+    [Theory]
+    [InlineData("gas-15", false, true)]
+    [InlineData("gas-15-again", false, true)]
+    [InlineData("gas-1", false, false)]
+    [InlineData("data-15-weighed", false, false)]
+    [InlineData("gas-15-weighed", true, false)]
+    public void A_fork_weighs_prover_gas_by_its_name_and_a_higher_target_without_it_gets_a_warning(
+        string name, bool isWeighed, bool warns)
+    {
+        L2Fork fork = new(L2Fork.IdOf(name)!.Value, 10);
+        L2Fork later = new(L2Fork.IdOf("gas-30")!.Value, 20);
+        GenesisConfig genesis = new()
+        {
+            Chain = new() { ChainId = 1 },
+            Rollup = First,
+            Timing = Mainnet.TimingFrom(DateTimeOffset.UnixEpoch.AddDays(365)),
+        };
+        ForkSchedule schedule = new(genesis.Chain, [fork, later], ulong.MaxValue);
+        Assert.Equal([false, isWeighed, isWeighed], ((ulong[])[9, 10, 20]).Select(IsWeighedAt));
+        Assert.Equal(warns, WarnsOf(fork));
+        Assert.Equal(!isWeighed, WarnsOf(later, fork));
+
+        // Through the file, which must keep it.
+        bool IsWeighedAt(ulong time) => Assert.IsType<GenesisReading.Read>(
+            GenesisFile.Parse(GenesisFile.Write(schedule.LimitsAt(genesis, time)))).Genesis.WeighsProverGas;
+
+        static bool WarnsOf(L2Fork next, params L2Fork[] known) => PartyRules.FindUnweighed(
+            new GovernedChange.SetFork(next),
+            new() { Calls = null!, Forks = [.. known] },
+            new(null!, Second, ProverSet.Of([First], 1, [Second], 1), [], true)) is not null;
     }
 
     [Fact]

@@ -50,6 +50,9 @@ public sealed partial class JournaledState
     /// <summary>How many accounts and slots committed transactions touched since changes were taken.</summary>
     internal int ChangeCount { get; private set; }
 
+    /// <summary>How often an account or slot was marked warm, also by what was undone. It only grows.</summary>
+    internal long ColdKeys { get; private set; }
+
     /// <summary>Logs of the running transaction so far.</summary>
     internal List<Log> Logs => _logs;
 
@@ -251,6 +254,7 @@ public sealed partial class JournaledState
 
         Record(JournalKind.WarmAccount, account, account.WarmTransaction);
         account.WarmTransaction = _transaction;
+        ColdKeys++;
         return true;
     }
 
@@ -273,6 +277,7 @@ public sealed partial class JournaledState
         {
             Record(JournalKind.WarmSlot, account, index);
             slot.WarmTransaction = _transaction;
+            ColdKeys++;
         }
 
         return index;

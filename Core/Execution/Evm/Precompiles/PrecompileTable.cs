@@ -95,7 +95,8 @@ internal sealed class PrecompileTable
     /// <summary>Whether the fork has a contract at the address in a stack word's low 160 bits. Such accounts are always warm (EIP-2929), also where a simulation has moved the contract away.</summary>
     public bool Contains(in UInt256 word) => word.U1 == 0 && (uint)word.U2 == 0 && word.U0 <= P256Address && _warm[(int)word.U0] is not null;
 
-    private static int NumberOf(in Address address)
+    /// <summary>The last two bytes of an address.</summary>
+    public static int NumberOf(in Address address)
     {
         ReadOnlySpan<byte> bytes = Address.AsSpan(in address);
         return (bytes[18] << 8) | bytes[19];
