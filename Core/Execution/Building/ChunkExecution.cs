@@ -247,7 +247,7 @@ internal sealed partial class ChunkExecution : IDisposable
         }
     }
 
-    /// <summary>With second provers a transaction counts for whom it fills more of the block: them, or the node.</summary>
+    /// <summary>With second provers, whichever fills more of the block counts: their time or the node's.</summary>
     private ulong Weigh(Transaction transaction, ulong slowGas, ulong proverGas)
     {
         if (Context.Pace is null)

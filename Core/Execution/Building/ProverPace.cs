@@ -12,7 +12,7 @@ namespace Cloud.Execution.Building;
 /// <param name="Room">Slow gas that the slot may still have.</param>
 internal sealed record ProverPace(ulong Debt, ulong Room)
 {
-    /// <summary>The debt that one transaction can cause. Beyond it, the reserve for small calls is closed too.</summary>
+    /// <summary>The debt that one transaction can cause. Beyond it, the reserve for small calls is closed.</summary>
     public const ulong DeepDebt = ProverGasWeights.Heaviest * TransactionFields.MaxGasLimit;
 
     /// <summary>At the highest weight: deposits of 8 million gas, and a bundle of 30 million.</summary>

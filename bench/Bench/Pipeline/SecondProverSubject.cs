@@ -3,7 +3,6 @@ using System.Numerics;
 using Cloud.Bench.Execution;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Silo.Rollups;
 using Cloud.Traffic;
@@ -64,7 +63,7 @@ internal sealed class SecondProverSubject : ISubject
             Phase phase = new((rate * duration.TotalSeconds) - users.Shown.Count, await feeAtEnd / fee, wait);
             prover.Refresh();
             double busy = (prover.TotalProcessorTime - cpu) / Stopwatch.GetElapsedTime(start);
-            bench.AddHigherIsBetter($"{name}: receipts of transfers", "tx/s", users.Shown.Count / duration.TotalSeconds);
+            bench.AddHigherIsBetter($"{name}: transfers shown", "tx/s", users.Shown.Count / duration.TotalSeconds);
             bench.AddLowerIsBetter($"{name}: their p99", "ms", users.Shown.PercentileMs(0.99));
             bench.AddLowerIsBetter($"{name}: base fee at the end", "times", phase.Rise);
             bench.AddLowerIsBetter($"{name}: longest wait for a proof", "s", wait.TotalSeconds);

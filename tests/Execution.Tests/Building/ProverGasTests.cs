@@ -1,5 +1,4 @@
 using Cloud.Execution.Building;
-using Cloud.Execution.Evm;
 using Cloud.Execution.Ordering;
 using Cloud.Execution.Tests.Evm;
 using Cloud.Execution.Tests.Pool;
@@ -68,7 +67,7 @@ public sealed class ProverGasTests
     [Fact]
     public void Long_code_counts_the_same_in_pieces_and_translated_whole()
     {
-        byte[] code = [.. Enumerable.Repeat(Convert.FromHexString("5f515033505a50"), 999).SelectMany(static one => one)];
+        byte[] code = Convert.FromHexString(string.Concat(Enumerable.Repeat("5f515033505a50", 999)));
         ulong[] counts = [.. Enumerable.Range(0, 4).Select(_ => Run(code).Used.SlowGas)];
         Assert.Single(counts.Distinct());
     }
@@ -138,11 +137,12 @@ public sealed class ProverGasTests
         // With 2^20 - 2^17 rounds, in deposits of a million gas.
         (ChunkFixture fixture, Wallet[] wallets) =
             Open(Convert.FromHexString("600e6001535f5f60d55f60095afa"), ProverPace.First(Limit));
+        (Address, Address, ulong, ulong) deposit = (wallets[1].Address, TestMachine.Contract, 0, 0);
         fixture.Context = fixture.Context with
         {
             Deposits =
             [
-                .. ChunkFixture.Deposits([.. Enumerable.Repeat((wallets[1].Address, TestMachine.Contract, 0UL, 0UL), 8)])
+                .. ChunkFixture.Deposits([.. Enumerable.Repeat(deposit, 8)])
                     .Select(static one => new Transaction(one.Fields with { GasLimit = 1_000_000 }, default)),
             ],
         };

@@ -140,6 +140,29 @@ public sealed class ProposerMachineTests
         Assert.DoesNotContain(_effects, effect => effect is ProposerEffect.BuildChunk { SubSlot: > 1 });
     }
 
+    [Theory]
+    [InlineData(false, 6)]
+    [InlineData(true, 1)]
+    public void Short_empty_chunks_come_twice_in_an_L1_slot_unless_they_lower_the_base_fee(bool lowersFee, int step)
+    {
+        ConsensusTiming timing = ConsensusTiming.WithDefaults(
+            TimingProfile.Continuous,
+            TestRollup.Genesis,
+            TimeSpan.FromSeconds(36),
+            TimeSpan.FromSeconds(12),
+            TimeSpan.FromSeconds(1));
+        Timetable timetable = Timetable.Create(timing, LocalBudgets.Cluster).OrThrow();
+        _machine = new(_rollup.Context, timetable, Slot, new() { StaysAwakeFor = TimeSpan.FromMinutes(3) });
+        Apply(new ProposerInput.TransactionsAvailable(0, _now, lowersFee));
+        Apply(new ProposerInput.ParentChosen(Parent));
+        for (int chunk = 0; chunk < 3; chunk++)
+        {
+            Assert.Equal(chunk * step, Assert.IsType<ProposerEffect.BuildChunk>(Last).SubSlot);
+            Build();
+            RunUntilBuild();
+        }
+    }
+
     [Fact]
     public void Case_31_transactions_that_come_in_time_are_built_at_once()
     {

@@ -97,9 +97,11 @@ public sealed class ProverPaceTests
         Assert.Equal(isShown, voter.Node.View.Pending is not null);
     });
 
-    /// <summary>The contract calls BLAKE2F with 3.7 million rounds. A slot has room for twelve such calls.</summary>
+    /// <summary>A slot has room for twelve calls of the contract.</summary>
     private static NodeRollup RollupWith(bool isWeighed)
     {
+        // BLAKE2F with 3.7 million rounds, which refuses the last byte of its input at once.
+        byte[] code = Convert.FromHexString("6038600153600260d4535f5f60d55f60095afa");
         GenesisConfig genesis = new NodeRollup().Genesis;
         return new()
         {
@@ -109,7 +111,7 @@ public sealed class ProverPaceTests
                 SlotLimits = genesis.SlotLimits with { Gas = 6 * BlockGas },
                 Fees = FeeRules.ForNewRollup(16_000_000),
                 WeighsProverGas = isWeighed,
-                Accounts = genesis.Accounts.Add(new(Slow, 0, 1, Convert.FromHexString("60386001535f5f60d55f60095afa"))),
+                Accounts = genesis.Accounts.Add(new(Slow, 0, 1, code)),
             },
         };
     }
