@@ -16,6 +16,9 @@ internal sealed class SecondProverSubject : ISubject
     private const int Rate = 300;
     private const int Flooders = 16;
 
+    // The floor moves a little with L1's prices. A load above the target doubles the base fee again and again.
+    private const double ClearRise = 2;
+
     // One such call a second needs more than the prover's core.
     private const int FloodGas = 2_000_000;
     private const string SlowestRow = "BLAKE2F, 65,536 rounds";
@@ -49,8 +52,8 @@ internal sealed class SecondProverSubject : ISubject
         Phase flooded = await RunAsync("slowest gas", bench.Size(Flood, Poll), isFlooded: true);
         bench.Judge(
             (steady.Missing == 0 && flooded.Missing == 0, "a receipt for each transfer"),
-            (steady.Rise <= 1, "no higher base fee for the transfers alone"),
-            (flooded.Rise > 1, "a higher base fee for the slowest gas"),
+            (steady.Rise < ClearRise, "a steady base fee for the transfers alone"),
+            (flooded.Rise > ClearRise, "a higher base fee for the slowest gas"),
             (steady.Wait <= ProofDue && flooded.Wait <= ProofDue, $"each proof within {ProofDue.TotalSeconds} s"));
 
         async Task<Phase> RunAsync(string name, TimeSpan duration, bool isFlooded)
