@@ -151,7 +151,7 @@ public sealed class ProposerMachineTests
             TimeSpan.FromSeconds(36),
             TimeSpan.FromSeconds(12),
             TimeSpan.FromSeconds(1));
-        Timetable timetable = Timetable.Create(timing, LocalBudgets.Cluster).OrThrow();
+        Timetable timetable = Timetable.Create(timing, LocalBudgets.ClusterFor(timing, null)).OrThrow();
         _machine = new(_rollup.Context, timetable, Slot, new() { StaysAwakeFor = TimeSpan.FromMinutes(3) });
         Apply(new ProposerInput.TransactionsAvailable(0, _now, lowersFee));
         Apply(new ProposerInput.ParentChosen(Parent));
