@@ -146,6 +146,10 @@ internal sealed partial class SiloAttester(
                         alarms.Raise(
                             Mismatch, $"Re-execution disagrees with chunk {index} of slot {slot}: {check.Detail}.");
                     }
+                    else if (check.Verdict == ChunkVerdict.Overcharged)
+                    {
+                        alarms.Raise(Overcharged, $"Chunk {index} of slot {slot} is refused: {check.Detail}.");
+                    }
 
                     if (!VerdictTable.IsRetryable(check.Verdict))
                     {
@@ -159,7 +163,7 @@ internal sealed partial class SiloAttester(
                 OrderVerdict order = await CheckOrder(slot, blockHash);
                 if (order is not OrderVerdict.Follows)
                 {
-                    return order is not OrderVerdict.Unknown;
+                    return order is OrderVerdict.Omits;
                 }
 
                 isInOrder = true;
@@ -211,10 +215,6 @@ internal sealed partial class SiloAttester(
                 OutOfOrder,
                 $"Chunk {omits.Chunk} of slot {slot}, or of a slot that it adopts, leaves out the ordered "
                 + $"transaction {omits.Transaction}.");
-        }
-        else if (verdict is OrderVerdict.Overcharges dear)
-        {
-            alarms.Raise(Overcharged, $"Block {dear.Block} declares a fee target that L1's prices do not explain.");
         }
 
         return verdict;

@@ -52,10 +52,9 @@ internal sealed class Adoptions(
 
         // Nobody would vote for their adoption, so the next proposer builds below them. A node that lacks a
         // certified chunk or a listed batch cannot judge yet.
-        if ((rollup.Batches is not null || replica.Node.HasOvercharge)
-            && now.Begun.Max(static slot => (ulong?)slot) is { } newest
+        if (rollup.Batches is not null && now.Begun.Max(static slot => (ulong?)slot) is { } newest
             && (now.Head == now.Chain.Top.Hash || now.Chain.RuledOut.Contains(now.Head))
-            && VotingRules.AreSkippedBefore(now, newest + 1) && replica.Node.Lists?.FindMissing().Count is null or 0)
+            && VotingRules.AreSkippedBefore(now, newest + 1) && replica.Node.Lists!.FindMissing().Count == 0)
         {
             scope.Runner.Start(DutyKind.Import, newest, () => replica.Node.GiveUpOutOfOrderAsync(newest));
         }

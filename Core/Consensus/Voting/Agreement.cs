@@ -175,7 +175,7 @@ internal sealed partial class Agreement(
         }
 
         valid = valid.Union(await replica.Node.FindValidAsync(open, unsigned, now.OverdueBefore));
-        foreach (Proposal proposal in open.Where(one => valid.Contains(one.Hash)))
+        foreach (Proposal proposal in open.Where(one => rollup.Batches is not null && valid.Contains(one.Hash)))
         {
             foreach (CheckpointHeader header in proposal.Checkpoints)
             {

@@ -44,4 +44,7 @@ public enum ChunkVerdict
 
     /// <summary>It is valid, but with it the slot has more slow gas than second provers are given.</summary>
     Unprovable,
+
+    /// <summary>It is valid, but its fee target is far above what this node's prices of L1 explain.</summary>
+    Overcharged,
 }

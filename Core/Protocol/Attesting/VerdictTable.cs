@@ -11,8 +11,8 @@ public static class VerdictTable
     public static Blame BlameOf(ChunkVerdict verdict) => verdict switch
     {
         ChunkVerdict.Valid => Blame.None,
-        ChunkVerdict.WrongLink or ChunkVerdict.InHashMismatch or ChunkVerdict.Unpostable or ChunkVerdict.Unprovable =>
-            Blame.Refused,
+        ChunkVerdict.WrongLink or ChunkVerdict.InHashMismatch or ChunkVerdict.Unpostable or ChunkVerdict.Unprovable
+            or ChunkVerdict.Overcharged => Blame.Refused,
         ChunkVerdict.StateMismatch or ChunkVerdict.InvalidTransaction or ChunkVerdict.LimitExceeded => Blame.Proposer,
         _ => Blame.Unknown,
     };

@@ -13,7 +13,9 @@ using Cloud.Replica.Journaling;
 namespace Cloud.Replica.Head;
 
 /// <summary>Chunks under construction, own ones and others': their flashblocks are executed one after the other, so that a sealed chunk is known when it comes.</summary>
-internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage storage, BlockRules rules, ChunkVerifier verifier, NodeJournal journal)
+internal sealed class PendingChunks(
+    BlockTree tree, L1Inbox inbox, IChainStorage storage, BlockRules rules, TargetJudge targets, ChunkVerifier verifier,
+    NodeJournal journal)
 {
     // What is stored or was checked by its hash is not checked again for length.
     internal static readonly TransactionRules BodyRules = new() { AllowDeposits = true, MaxLength = int.MaxValue };
@@ -287,7 +289,8 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
             Deposits = deposits is DepositOutcome.Expected expected ? expected.Transactions : [],
             Pace = rules.PaceAfter(session.Slot, parent.Slot, parent.Used),
         };
-        if (session.Base != context.ToBase() || deposits is not DepositOutcome.Expected)
+        if (session.Base != context.ToBase() || deposits is not DepositOutcome.Expected
+            || (!journal.IsReplaying && targets.Overcharges(session.Base.ExtraData, parent.Header, parent.Used)))
         {
             session.IsBroken = true;
             return false;

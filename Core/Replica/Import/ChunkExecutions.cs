@@ -27,6 +27,7 @@ internal sealed class ChunkExecutions(
     TransactionPool pool,
     IChainStorage storage,
     BlockRules rules,
+    TargetJudge targets,
     ConsensusTimetable timetable,
     ReplicaOptions options,
     NodeJournal journal)
@@ -262,6 +263,9 @@ internal sealed class ChunkExecutions(
                 return Overtaken;
             case VerificationResult.Valid { Chunk.Used.IsUnprovable: true } when !work.IsAgreed && !journal.IsReplaying:
                 return new ChunkStep.Reject(ChunkVerdict.Unprovable, "its slot would take second provers too long");
+            case VerificationResult.Valid when !work.IsAgreed && !journal.IsReplaying
+                && targets.Overcharges(work.Header.Block.ExtraData, parent.Header, parent.Used):
+                return new ChunkStep.Reject(ChunkVerdict.Overcharged, "L1's prices do not explain its fee target");
             case VerificationResult.Valid { Chunk: var chunk }:
                 if (pending.Find(work.Header.Slot, work.Header.Index) is { IsBroken: false, Block: { IsComplete: true } shown } session && shown.Hash == work.BlockHash)
                 {

@@ -33,9 +33,6 @@ internal interface IVotingReplica : IReplicaReader
     /// <summary>Whether a chunk under construction and its slot's blocks below it follow the accepted order.</summary>
     Task<OrderVerdict> CheckOrderAsync(PendingBlock open);
 
-    /// <summary>Whether the chain has an unattested block whose fee target is too high for a vote.</summary>
-    bool HasOvercharge { get; }
-
     Task<(bool IsOpen, bool Agrees)> CompareAsync(Hash256 own, Hash256 other);
 
     /// <summary>Takes a certificate that was checked. If accepted, it is durable when this completes.</summary>

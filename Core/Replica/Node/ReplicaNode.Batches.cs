@@ -111,11 +111,6 @@ public sealed partial class ReplicaNode
 
     private async Task<OrderVerdict> CheckOrderAsync(ulong slot, Hash256 block, PendingBlock? open)
     {
-        if (_fees.FindOvercharge(block, open?.Header) is { } dear)
-        {
-            return new OrderVerdict.Overcharges(dear);
-        }
-
         foreach (Task<OrderVerdict> one in
             _order is null ? [] : await _turns.AskAsync(_ => _order.Judge(slot, block, open)))
         {

@@ -134,7 +134,8 @@ public sealed partial class ReplicaNode
         BacklogRules? bounds = backlog ?? (options.ForcedAfter is { } slots ? new(ulong.MaxValue, slots) : null);
         ForcedInclusion? forced = bounds is null ? null : new(consensus, bounds.ForcedAfter);
         L1Inbox inbox = new(options.DepositDepth, consensus.Timing.L1Slot, forced);
-        PendingChunks pending = _pending = new(_tree, inbox, storage, Rules, _verifier, _journal);
+        TargetJudge targets = new(Rules, timetable.ChunksPerSlot, Fees);
+        PendingChunks pending = _pending = new(_tree, inbox, storage, Rules, targets, _verifier, _journal);
         _proofs = new ProofBook();
         _attested = new AttestedFlashblocks(_proofs);
         _view = new CurrentView(storage, _tree, pending, inbox, _journal);
@@ -176,7 +177,7 @@ public sealed partial class ReplicaNode
         // Import.
         _pulls = new FeedPulls(_work, time, options.PullTimeout, _turns);
         _chunks = new ChunkExecutions(
-            _tree, pending, _running, inbox, Pool, storage, Rules, consensus, options, _journal);
+            _tree, pending, _running, inbox, Pool, storage, Rules, targets, consensus, options, _journal);
         _news = new FlashblockNews(_journal, _tree, _view, _proofs, _attested, statuses, poolFollower);
         _engine = new ChainEngine(
             genesis, consensus, options, _turns, _lane, _journal, _tree, pending, _running, _view, poolFollower,

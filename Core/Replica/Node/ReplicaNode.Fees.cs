@@ -11,8 +11,6 @@ public sealed partial class ReplicaNode
     /// <summary>Wei to which the base fee falls while blocks have room; null where proposers have no say.</summary>
     public ulong? FeeFloor => _fees.Floor;
 
-    bool IVotingReplica.HasOvercharge => _fees.FindOvercharge(View.Latest.Hash, null) is not null;
-
     /// <summary>Bytes of a block above which the base fee rises; no bound where it follows gas alone.</summary>
     public ulong DataTarget => _fees.DataTarget;
 

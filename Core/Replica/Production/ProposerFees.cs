@@ -5,7 +5,6 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Head;
-using Cloud.Replica.Views;
 
 namespace Cloud.Replica.Production;
 
@@ -41,30 +40,6 @@ internal sealed class ProposerFees(BlockRules rules, int chunksPerSlot, FeePolic
     internal Bytes ExtraDataAfter(ParentState parent) => Floor is { } floor
         ? FeeTarget.Encode(Target.For(floor, rules.Genesis.Fees.BaseFeeAfter(parent.Header), parent.Used))
         : default;
-
-    /// <summary>The first unattested block up to one, or else an open one on top of it, that overcharges.</summary>
-    /// <returns>Its number; null for none, and while the node has no prices.</returns>
-    internal ulong? FindOvercharge(Hash256 block, BlockHeader? open)
-    {
-        ReplicaView now = view.Value;
-        ExecutedBlock? newest = null;
-        ulong? found = null;
-        for (int i = now.Recent.Length - 1; i > 0 && now.Recent[i].Number > now.Tips.Attested.Number; i--)
-        {
-            newest ??= now.Recent[i].Hash == block ? now.Recent[i] : null;
-            found = newest is not null && Overcharges(now.Recent[i].Header, now.Recent[i - 1])
-                ? now.Recent[i].Number
-                : found;
-        }
-
-        return found ?? (open is not null && Overcharges(open, now.FindRecent(block)) ? open.Number : null);
-    }
-
-    /// <summary>The block at which memory starts has forgotten what it uses.</summary>
-    private bool Overcharges(BlockHeader header, ExecutedBlock? parent) =>
-        FeeTarget.Decode(header.ExtraData) is { } target && target > header.BaseFeePerGas
-        && parent is { Proposal: not null } or { Number: 0 } && policy.Highest is { } prices
-        && Target.Overcharges(target, policy.Terms().FloorAt(prices), header.BaseFeePerGas, parent.Used);
 
     /// <summary>A checkpoint's last blob may be nearly empty, so a quiet rollup that waits has no backlog.</summary>
     private static int FullBlobsOf(LockCertificate locked) => (locked.Data?.Blobs.VersionedHashes.Length ?? 1) - 1;

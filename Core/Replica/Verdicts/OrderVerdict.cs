@@ -2,7 +2,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Replica.Verdicts;
 
-/// <summary>Whether a slot's chunks execute the lists that the committee has accepted, at a fair fee.</summary>
+/// <summary>Whether a slot's chunks execute the lists that the committee has accepted.</summary>
 public abstract record OrderVerdict
 {
     private OrderVerdict()
@@ -19,8 +19,4 @@ public abstract record OrderVerdict
     /// <param name="Chunk">Index of the chunk in the slot.</param>
     /// <param name="Transaction">The transaction's hash.</param>
     public sealed record Omits(uint Chunk, Hash256 Transaction) : OrderVerdict;
-
-    /// <summary>A block declares a fee target that neither L1's prices nor the chain's use explain.</summary>
-    /// <param name="Block">Its number.</param>
-    public sealed record Overcharges(ulong Block) : OrderVerdict;
 }

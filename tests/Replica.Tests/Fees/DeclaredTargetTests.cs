@@ -6,7 +6,6 @@ using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Node;
 using Cloud.Replica.Production;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Tests.Node;
@@ -57,18 +56,21 @@ public sealed class DeclaredTargetTests
     });
 
     [Theory]
-    [InlineData(32 * Initial, false)]
-    [InlineData(33 * Initial, true)]
-    public void A_voter_refuses_a_target_far_above_its_own_floor(ulong floor, bool isRefused) => Run(async () =>
+    [InlineData(32 * Initial, ChunkVerdict.Valid)]
+    [InlineData(33 * Initial, ChunkVerdict.Overcharged)]
+    public void A_voter_refuses_a_target_far_above_its_own_floor(ulong floor, ChunkVerdict expected) => Run(async () =>
     {
         TestNode proposer = await OpenAsync(floor);
         TestNode voter = await OpenAsync(Initial);
         Array.ForEach([proposer, voter], static one => one.Node.Fees.Add(new L1Prices(0, 1)));
+        List<Task> arrivals = [];
+        proposer.OnEmit = shown => arrivals.Add(voter.Node.FlashblockArrivedAsync(NodeRollup.Valid(shown)));
+        await proposer.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0));
         ChunkProposal chunk = await proposer.BuildAsync(1, 0);
-        Assert.Equal(ChunkVerdict.Valid, await VerdictAsync(voter, proposer.Node.View.Complete(chunk)));
+        await Task.WhenAll(arrivals);
 
-        OrderVerdict verdict = await ((IVotingReplica)voter.Node).CheckOrderAsync(1, chunk.Header.Block.ComputeHash());
-        Assert.Equal(isRefused, verdict is OrderVerdict.Overcharges);
+        Assert.Equal(expected == ChunkVerdict.Valid, voter.Node.View.Pending is not null);
+        Assert.Equal(expected, await VerdictAsync(voter, proposer.Node.View.Complete(chunk)));
     });
 
     [Fact]
