@@ -29,7 +29,8 @@ public sealed class CommitteeCache(IGrainFactory grains, RollupSettings rollup, 
     /// <summary>Whether a slot's epoch went by without a committee: nothing can be signed in it.</summary>
     /// <param name="slot">The slot.</param>
     /// <returns>False where that is not known.</returns>
-    public ValueTask<bool> IsSkipped(ulong slot) => source?.IsSkippedAsync(rollup.Committees.EpochOf(slot)) ?? new ValueTask<bool>(false);
+    public ValueTask<ulong> CountSkipped(ulong slot) =>
+        source?.CountSkippedAsync(rollup.Committees.EpochOf(slot)) ?? new ValueTask<ulong>(0UL);
 
     /// <summary>The committee of a slot if this process has asked for it before.</summary>
     /// <param name="slot">The slot.</param>
@@ -40,7 +41,7 @@ public sealed class CommitteeCache(IGrainFactory grains, RollupSettings rollup, 
     private async ValueTask<Committee?> Ask(ulong epoch)
     {
         if (epoch > long.MaxValue || await rollup.GrainsOf(grains).Committee(epoch).Get() is not CommitteeView view
-            || (source is not null && await source.IsSkippedAsync(epoch)))
+            || (source is not null && await source.CountSkippedAsync(epoch) > 0))
         {
             return null;
         }

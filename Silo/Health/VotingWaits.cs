@@ -19,7 +19,7 @@ internal static class VotingWaits
         : null;
 
     // Rule 1. Without the running epoch's committee nobody proposes, whatever else is in the way.
-    private static string? DescribeDraw(Situation now) => !now.Committees.ContainsKey(now.Building / now.SlotsPerEpoch)
+    private static string? DescribeDraw(Situation now) => !now.KnowsDraw
         ? Invariant($"No settled L1 block has the committee of epoch {now.Building / now.SlotsPerEpoch}.")
         : null;
 

@@ -36,7 +36,7 @@ internal sealed class RedrawnCommittees(
             ulong epoch = rollup.Committees.EpochOf(slot);
             if (await settled.GetAsync(epoch, token).ConfigureAwait(false) is { } committee
                 ? check(rollup.Domains, committee) is not CertificateCheck.Valid
-                : await settled.IsSkippedAsync(epoch, token).ConfigureAwait(false))
+                : await settled.CountSkippedAsync(epoch, token).ConfigureAwait(false) > 0)
             {
                 return slot;
             }

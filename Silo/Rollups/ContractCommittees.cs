@@ -17,8 +17,8 @@ internal sealed class ContractCommittees(ulong depth) : ICommitteeSource
     public ValueTask<Committee?> GetAsync(ulong epoch, CancellationToken cancellationToken = default) =>
         new(State?.Committees.GetValueOrDefault(epoch));
 
-    public ValueTask<bool> IsSkippedAsync(ulong epoch, CancellationToken cancellationToken = default) =>
-        new(State?.IsSkipped(epoch) == true);
+    public ValueTask<ulong> CountSkippedAsync(ulong epoch, CancellationToken cancellationToken = default) =>
+        new(State?.CountSkipped(epoch) ?? 0);
 
     /// <summary>Names L1, which itself needs grains that need committees.</summary>
     internal void Connect(RollupL1 l1) => _l1 = l1;

@@ -57,7 +57,7 @@ internal sealed class BacklogSync(
         _next = coverage.HasGap && _next >= end ? first : Math.Max(_next, first);
         for (ulong stop = Math.Min(end, _next + SlotsPerBeat); _next < stop; _next++)
         {
-            if (await committees.IsSkipped(_next))
+            if (await committees.CountSkipped(_next) > 0)
             {
                 continue;
             }

@@ -11,9 +11,9 @@ public interface ICommitteeSource
     /// <returns>Null where it is not known yet.</returns>
     ValueTask<Committee?> GetAsync(ulong epoch, CancellationToken cancellationToken = default);
 
-    /// <summary>Whether an epoch went by without a committee, and so gets none any more: nothing can be signed in it.</summary>
-    /// <param name="epoch">The epoch.</param>
+    /// <summary>How many epochs in a row went by without a committee. Nothing can be signed in them.</summary>
+    /// <param name="epoch">The first of them.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>False where that is not known.</returns>
-    ValueTask<bool> IsSkippedAsync(ulong epoch, CancellationToken cancellationToken = default) => new(false);
+    /// <returns>0 also where that is not known.</returns>
+    ValueTask<ulong> CountSkippedAsync(ulong epoch, CancellationToken cancellationToken = default) => new(0UL);
 }

@@ -123,7 +123,8 @@ internal sealed partial class Agreement(
             (chain.Ground.Hash, now.Head, chain.LapsedBefore > chain.Unposted, isSyncing);
         _unchanged = _unchanged?.Chain == seen ? _unchanged : (seen, building);
         ulong first = chain.Closed.Select(static closed => closed.Header.Slot).Append(chain.NeededFrom).Min();
-        now = now with { Committees = await epochs.FindAsync(Math.Max(first, now.ExpiredBefore), building, isBeat) };
+        var (drawn, gaps) = await epochs.FindAsync(Math.Max(first, now.ExpiredBefore), building, isBeat);
+        now = now with { Committees = drawn, Gaps = gaps };
         ulong overdueBefore = now.FindOverdueBefore(time);
         inbox.Forget(chain, overdueBefore);
         return now with

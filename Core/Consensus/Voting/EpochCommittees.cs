@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Voting;
 
 namespace Cloud.Consensus.Voting;
 
@@ -11,13 +12,14 @@ internal sealed class EpochCommittees(RollupSettings rollup, ICommittees committ
     // Until L1 has the next committee, all epochs of an outage are unknown, and asking for one activates a grain.
     private const int MaxUnknown = 4;
 
-    private ImmutableDictionary<ulong, Committee?> _known = [];
+    private ImmutableDictionary<ulong, Committee> _known = [];
+    private ImmutableArray<EpochGap> _gaps = [];
 
-    /// <summary>By epoch; null for one without a committee. It is the same object until something changes.</summary>
+    /// <summary>The committees by epoch, and the epochs without. Each is the same object until it changes.</summary>
     /// <param name="from">The first slot that matters.</param>
     /// <param name="through">The running slot.</param>
     /// <param name="asksForAll">Whether to ask again for old epochs that were unknown, which takes a call each.</param>
-    internal async ValueTask<ImmutableDictionary<ulong, Committee?>> FindAsync(
+    internal async ValueTask<(ImmutableDictionary<ulong, Committee> Drawn, ImmutableArray<EpochGap> Gaps)> FindAsync(
         ulong from, ulong through, bool asksForAll)
     {
         (ulong first, ulong last) = (rollup.Committees.EpochOf(from), rollup.Committees.EpochOf(through));
@@ -26,6 +28,7 @@ internal sealed class EpochCommittees(RollupSettings rollup, ICommittees committ
             _known = _known.RemoveRange(_known.Keys.Where(epoch => epoch < first));
         }
 
+        _gaps = _gaps.RemoveAll(gap => gap.Before <= first);
         int unknown = 0;
         for (ulong epoch = asksForAll ? first : last; epoch <= last; epoch++)
         {
@@ -35,9 +38,14 @@ internal sealed class EpochCommittees(RollupSettings rollup, ICommittees committ
                 continue;
             }
 
-            if (await committees.IsSkipped(slot))
+            if (EpochGap.FindEnd(_gaps, epoch) is { } end)
             {
-                _known = _known.Add(epoch, null);
+                epoch = end - 1;
+            }
+            else if (await committees.CountSkipped(slot) is > 0 and var skipped)
+            {
+                _gaps = _gaps.Add(new EpochGap(epoch, epoch + skipped));
+                epoch += skipped - 1;
             }
             else if (await committees.OfSlot(slot) is { } committee)
             {
@@ -49,6 +57,6 @@ internal sealed class EpochCommittees(RollupSettings rollup, ICommittees committ
             }
         }
 
-        return _known;
+        return (_known, _gaps);
     }
 }

@@ -13,7 +13,7 @@ internal sealed class PromptCommittees(ICommittees inner, Requests requests) : I
         ? new(known.Committee)
         : new(requests.Ask(inner.OfSlot(slot).AsTask()));
 
-    public ValueTask<bool> IsSkipped(ulong slot) => inner.IsSkipped(slot);
+    public ValueTask<ulong> CountSkipped(ulong slot) => inner.CountSkipped(slot);
 
     public SlotCommittee Known(ulong slot) => inner.Known(slot);
 }

@@ -18,8 +18,15 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     /// <summary>The proposals that their proposers have voted for, and that lack a certificate; oldest first.</summary>
     internal ImmutableArray<Proposal> Offers { get; init; } = [];
 
-    /// <summary>By epoch. An epoch that has ended without a committee has null, and an unknown one no entry.</summary>
-    internal ImmutableDictionary<ulong, Committee?> Committees { get; init; } = [];
+    /// <summary>By epoch. An epoch that is unknown, or in one of the <see cref="Gaps"/>, has no entry.</summary>
+    internal ImmutableDictionary<ulong, Committee> Committees { get; init; } = [];
+
+    /// <summary>Runs of epochs that have ended without a committee. A jump of the clock can make millions.</summary>
+    internal ImmutableArray<EpochGap> Gaps { get; init; } = [];
+
+    /// <summary>Whether the running epoch's committee is known, or that it has none.</summary>
+    internal bool KnowsDraw =>
+        CommitteeOf(Building) is not null || EpochGap.FindEnd(Gaps, Building / SlotsPerEpoch) is not null;
 
     /// <summary>The slot whose frame is running.</summary>
     internal ulong Building { get; init; }
@@ -125,7 +132,7 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
         ulong epoch = slot / SlotsPerEpoch;
         ViewId end = new(((epoch + 1) * SlotsPerEpoch) - 1, uint.MaxValue);
         return end.Slot < Building && CommitteeOf(slot) is { } own && !Skips.AreSkipped(own, end, end.Slot)
-            && Committees.Any(one => one.Key > epoch && one.Value is { } its && Skips.AreStoodIn(its, end, end.Slot));
+            && Committees.Any(one => one.Key > epoch && Skips.AreStoodIn(one.Value, end, end.Slot));
     }
 
     internal Committee? CommitteeOf(ulong slot) => Committees.GetValueOrDefault(slot / SlotsPerEpoch);
@@ -136,7 +143,7 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
         CommitteeOf(slot) is { } committee && IsOwnKey(committee.ProposerAt(slot));
 
     /// <summary>Whether a key has no seat now. An unknown committee, as after a jump of the clock, says no.</summary>
-    internal bool HasLeft(Address key) => Committees.ContainsKey(Building / SlotsPerEpoch) && !IsMember(key, Building);
+    internal bool HasLeft(Address key) => KnowsDraw && !IsMember(key, Building);
 
     /// <summary>One line for a log. Of a checkpoint it gives the slot after it.</summary>
     public override string ToString() =>
@@ -150,6 +157,14 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     internal bool IsSameAs(Situation other) =>
         (Skips, Committees, Building, OverdueBefore, WindowsOpenFrom, Built)
         == (other.Skips, other.Committees, other.Building, other.OverdueBefore, other.WindowsOpenFrom, other.Built)
-        && (IsSyncing, Waiting) == (other.IsSyncing, other.Waiting)
+        && (IsSyncing, Waiting, Gaps) == (other.IsSyncing, other.Waiting, other.Gaps)
         && Offers.SequenceEqual(other.Offers) && Chain.IsSameAs(other.Chain);
+}
+
+/// <summary>Epochs without a committee: from one on, and before another.</summary>
+internal readonly record struct EpochGap(ulong From, ulong Before)
+{
+    /// <summary>The epoch that follows the gap in which one lies; null if it lies in none.</summary>
+    internal static ulong? FindEnd(ImmutableArray<EpochGap> gaps, ulong epoch) =>
+        gaps.Where(gap => gap.From <= epoch && epoch < gap.Before).Max(static gap => (ulong?)gap.Before);
 }

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Checkpoints;
-using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
@@ -322,9 +321,10 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
         for (from = ViewId.Max(from, new ViewId(now.ExpiredBefore, 0)); from.Slot < before;)
         {
             ulong epoch = from.Slot / now.SlotsPerEpoch;
-            ulong last = Math.Min((epoch + 1) * now.SlotsPerEpoch, before) - 1;
-            bool isSkipped = now.Committees.TryGetValue(epoch, out Committee? own)
-                && (own is null || now.Skips.AreSkipped(own, from, last));
+            ulong? gapEnd = EpochGap.FindEnd(now.Gaps, epoch);
+            ulong last = Math.Min((gapEnd ?? epoch + 1) * now.SlotsPerEpoch, before) - 1;
+            bool isSkipped = gapEnd is not null
+                || (now.CommitteeOf(from.Slot) is { } own && now.Skips.AreSkipped(own, from, last));
             if (!isSkipped && !(now.CommitteeOf(by ?? before) is { } later && now.Skips.AreStoodIn(later, from, last)))
             {
                 return false;

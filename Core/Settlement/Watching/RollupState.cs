@@ -87,6 +87,10 @@ public sealed record RollupState
         return epoch > Committees.Keys.First() || Committees.Count < CommitteesKept;
     }
 
+    /// <summary>How many epochs in a row are skipped, from one on.</summary>
+    internal ulong CountSkipped(ulong epoch) =>
+        IsSkipped(epoch) ? Committees.Keys.First(drawn => drawn > epoch) - epoch : 0;
+
     /// <summary>The checkpoint with a number.</summary>
     /// <param name="number">The number.</param>
     /// <returns>The checkpoint; null below the proven one and above the pending one.</returns>

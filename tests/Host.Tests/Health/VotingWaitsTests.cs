@@ -20,7 +20,7 @@ public sealed class VotingWaitsTests
     {
         Chain = Chain,
         Committees =
-            ImmutableDictionary<ulong, Committee?>.Empty.Add(0, CommitteeOf(0)).Add(1, CommitteeOf(0)),
+            ImmutableDictionary<ulong, Committee>.Empty.Add(0, CommitteeOf(0)).Add(1, CommitteeOf(0)),
         Building = 9,
         OverdueBefore = 9,
     };
@@ -75,7 +75,7 @@ public sealed class VotingWaitsTests
     [Fact]
     public void A_skipped_epoch_is_named_only_if_nothing_else_is_in_the_way()
     {
-        Situation skipped = Quiet with { Committees = Quiet.Committees.SetItem(1, null) };
+        Situation skipped = Quiet with { Committees = Quiet.Committees.Remove(1), Gaps = [new(1, 2)] };
         Assert.Equal("L1 has drawn no committee for epoch 1, so it is skipped.", VotingWaits.Describe(skipped, 0));
         Assert.StartsWith(
             "Slot 5 has", VotingWaits.Describe(skipped with { Chain = Begun.Chain }, 0), StringComparison.Ordinal);

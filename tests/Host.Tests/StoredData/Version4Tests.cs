@@ -54,7 +54,7 @@ public sealed class Version4Tests : IDisposable
 
         Situation now = new(null!, 100)
         {
-            Committees = new Dictionary<ulong, Committee?> { [0] = Health.VotingWaitsTests.CommitteeOf(0) }
+            Committees = new Dictionary<ulong, Committee> { [0] = Health.VotingWaitsTests.CommitteeOf(0) }
                 .ToImmutableDictionary(),
         };
         CheckpointHeader header = new(slot, default, 1, 1, default, default, default, default, default, 0, default, 0);

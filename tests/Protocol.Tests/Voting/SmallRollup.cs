@@ -30,7 +30,7 @@ internal sealed class SmallRollup
         Committee = ((CommitteeResult.Formed)Committee.Of(0, members, Hash256.Zero)).Committee;
         Start = new Situation(Timetable.Hosted(DateTimeOffset.FromUnixTimeSeconds(1_800_000_000)).Consensus, 32)
         {
-            Committees = ImmutableDictionary<ulong, Committee?>.Empty.Add(0, Committee),
+            Committees = ImmutableDictionary<ulong, Committee>.Empty.Add(0, Committee),
         };
     }
 

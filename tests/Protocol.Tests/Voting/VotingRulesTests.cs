@@ -139,7 +139,7 @@ public sealed class VotingRulesTests
         Situation jumped = _rollup.Start with { Building = 100, OverdueBefore = 100 };
         Assert.Null(Decide(jumped).Skip);
 
-        Assert.Equal(31UL, Decide(jumped with { Committees = jumped.Committees.Add(3, null) }).Skip?.To);
+        Assert.Equal(31UL, Decide(jumped with { Gaps = [new(3, 4)] }).Skip?.To);
 
         VotingDecision Decide(Situation now) =>
             new VotingRules(member, VotingState.New, now).Decide(new HashSet<Hash256>(), 0);

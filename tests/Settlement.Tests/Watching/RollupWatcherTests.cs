@@ -66,6 +66,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
         RollupWatcher watcher = new(anvil.Client, options);
         await CatchUpAsync(watcher);
         Assert.Equal([3UL, 4, 5, 6, 7, 8, 9], Enumerable.Range(0, 20).Select(epoch => (ulong)epoch).Where(watcher.State.IsSkipped));
+        Assert.Equal([0UL, 7, 1, 0], ((ulong[])[2, 3, 9, 10]).Select(watcher.State.CountSkipped));
     }
 
     [Fact]
