@@ -695,6 +695,11 @@ internal sealed partial class StatusBook : IDisposable
         Emit(EventNames.Tip, new TipEventDocument(moved.Tip, moved.From, moved.To, at));
         (Tip tip, bool isBack) = (moved.Tip, moved.To.Number < moved.From.Number);
         (ulong low, ulong high) = isBack ? (moved.To.Number, moved.From.Number) : (moved.From.Number, moved.To.Number);
+        if (isBack && tip == Tip.Proven && !_isReplay && !_isRebuilding)
+        {
+            Unprove(low, high, at);
+        }
+
         _slots.Tips = moved.Sequence > _tipsFrom ? _slots.Tips.With(tip, moved.To) : _slots.Tips;
         (_shared, _saveAt) = (default, tip >= Tip.Locked ? default : _saveAt);
         List<ChunkRecord> fallen = [], untold = [];
@@ -752,8 +757,27 @@ internal sealed partial class StatusBook : IDisposable
         }
     }
 
+    /// <summary>Reports a lost proof for settled blocks. The node has reported those that it has not settled.</summary>
+    /// <remarks>Only a reorganisation takes a settled block's proof and leaves its checkpoint.</remarks>
+    private void Unprove(ulong low, ulong high, DateTimeOffset at)
+    {
+        List<ChunkRecord> untold = [];
+        for (ulong number = Math.Max(low, high - Math.Min(high, MaxMove)) + 1; number <= high; number++)
+        {
+            MakeRoom();
+            if (_slots.At(number, recalls: false) is { IsLive: true, Transactions: > 0 } chunk
+                && chunk.Reached.ContainsKey(Tip.Proven))
+            {
+                untold.Add(chunk);
+            }
+        }
+
+        _shared = default;
+        Raise(untold, Tip.Checkpointed, at, new BreakReason.L1Reorged(_node.View.L1Head ?? default));
+    }
+
     /// <summary>The node tells no statuses of transactions that it has settled. The newest of them get events here.</summary>
-    private void Raise(List<ChunkRecord> chunks, Tip tip, DateTimeOffset at)
+    private void Raise(List<ChunkRecord> chunks, Tip tip, DateTimeOffset at, BreakReason? broken = null)
     {
         long left = chunks.Sum(static chunk => (long)chunk.Transactions);
         if (chunks is [var oldest, ..] && left - oldest.Transactions >= _options.MaxTransactions)
@@ -769,7 +793,7 @@ internal sealed partial class StatusBook : IDisposable
                 TransactionStatus status = TransactionSteps.StatusOf(tip, chunk, _steps.CheckpointOf(chunk.Slot));
                 foreach (Transaction transaction in block.Transactions)
                 {
-                    Change(new StatusChange(transaction.Hash, status, null, at), default);
+                    Change(new StatusChange(transaction.Hash, status, broken, at), default);
                 }
             }
         }
