@@ -18,6 +18,13 @@ publish_node() {
   locked "the build" dotnet publish "$root/Host" -c "$configuration" -o "$root/artifacts/node" -v quiet --tl:off >&2
 }
 
+if [ "$1" = dev ]; then
+  install_all
+  build "the tests of the development chain" "$root/tests/Testing.Tests"
+  publish_node
+  cd "$root/clients/verify" \
+    && exec node --import tsx bench/dev-chain.ts "$root/artifacts/node/preconf-cloud.dll" "$(program Testing.Tests)"
+fi
 if [ "$1" = all ]; then
   cd "$root" || exit
   [ $# = 1 ] || fail "./bench.sh all takes no options" "the commands that it runs are in docs/benchmarks.md"

@@ -11,16 +11,19 @@ namespace Cloud.Testing;
 /// <remarks>It starts in its constructor, because xunit 2 and 3 share no interface for an asynchronous start.</remarks>
 public sealed class PreconfFixture : DevChain, IDisposable
 {
+    private static readonly Lazy<ReadyFolder> Ready =
+        new(static () => Task.Run(static () => ReadyFolder.DeployAsync(Plan, default)).GetAwaiter().GetResult());
+
     private int _newestAccount;
 
     /// <summary>Starts the chain.</summary>
     public PreconfFixture()
-        : base(Plan, StartSiloAsync)
+        : base(Ready.Value, StartSiloAsync)
     {
         _newestAccount = Accounts.Length;
         try
         {
-            Task.Run(() => OpenAsync("http://127.0.0.1:0", default)).GetAwaiter().GetResult();
+            Task.Run(() => OpenAsync(AnyPort, default)).GetAwaiter().GetResult();
         }
         catch
         {

@@ -39,6 +39,7 @@ run quiet "${bench[@]}" quiet --short
 run prover env -C "$root/clients/prover" node --import tsx bench/main.ts --short
 
 run cluster "$driven" "${bench[@]}" cluster --short --port "$port"
+run dev "$driven" env -C "$root/clients/verify" node --import tsx bench/dev-chain.ts "$(program Host preconf-cloud)"
 run flood "$driven" "${bench[@]}" flood --short --cell mempool
 run ingest "$driven" "${bench[@]}" ingest --short --cell certified --port "$port"
 run pipeline "$driven" "${bench[@]}" pipeline --short

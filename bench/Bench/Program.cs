@@ -37,6 +37,7 @@ internal static class Program
         Argument<string> name = new("subject")
         {
             Description = "What to measure: all - writes the figures of docs/benchmarks.md; "
+                + "dev - the development chain beside anvil's start; "
                 + string.Join("; ", subjects.Select(subject => $"{subject.Name} - {subject.Summary}")),
         };
         Option<FileInfo?> json = new("--json") { Description = "Write the measurements to this file as an array of {name, ours, peer, ratio, unit}" };

@@ -1,4 +1,6 @@
+using System.Net;
 using System.Numerics;
+using System.Text.Json.Nodes;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Statuses;
@@ -44,6 +46,21 @@ public sealed class FixtureTests(PreconfFixture chain) : IClassFixture<PreconfFi
     }
 
     [Fact]
+    public async Task Mining_counts_the_block_under_construction()
+    {
+        await chain.MineAsync(0, Cancel);
+        ulong before = chain.Host.Replica.View.Latest.Number;
+        await chain.SetBalanceAsync(Shop, 1, Cancel);
+
+        // The block may be sealed before the chain counts.
+        Task mining = chain.MineAsync(2, Cancel);
+        ulong counted = chain.Host.Replica.View.Latest.Number;
+        await mining;
+
+        Assert.InRange(chain.Host.Replica.View.Latest.Number, before + 2, counted + 2);
+    }
+
+    [Fact]
     public async Task A_payment_settles()
     {
         string hash = await PayAsync(await chain.NewAccountAsync(ether: 1, Cancel));
@@ -77,6 +94,100 @@ public sealed class FixtureTests(PreconfFixture chain) : IClassFixture<PreconfFi
 
         Assert.Contains(ReportOf(hash).History, static step => step.Broken is BreakReason.L1Reorged);
         await chain.AdvanceToAsync(hash, DevStatus.Checkpointed, Cancel);
+    }
+
+    [Fact]
+    public async Task A_payment_is_proven_again_after_L1_has_lost_its_proof()
+    {
+        Web3 customer = await chain.NewAccountAsync(ether: 1, Cancel);
+        await chain.BreakNextPromiseAsync(DevStatus.Proven, Cancel);
+        string hash = await PayAsync(customer);
+
+        await chain.AdvanceToAsync(hash, DevStatus.Broken, Cancel);
+
+        using HttpClient http = new() { BaseAddress = chain.Address };
+        JsonNode? status = await http.GetFromJsonAsync<JsonNode>($"api/v1/transactions/{hash}", Cancel);
+        JsonNode broken = Assert.Single(status!["broken"]!.AsArray())!;
+        Assert.Equal("proven checkpointed l1-reorged", $"{broken["lost"]} {broken["now"]} {broken["reason"]!["code"]}");
+        await chain.AdvanceToAsync(hash, DevStatus.Proven, Cancel);
+    }
+
+    [Theory]
+    [InlineData(DevStatus.Proposed, typeof(TransactionStatus.Proposed), false)]
+    [InlineData(DevStatus.Attested, typeof(TransactionStatus.Attested), false)]
+    [InlineData(DevStatus.Committed, typeof(TransactionStatus.Attested), true)]
+    [InlineData(DevStatus.Locked, typeof(TransactionStatus.Locked), true)]
+    public async Task A_payment_stays_at_its_status_until_the_node_loses_it(DevStatus status, Type held, bool isFinal)
+    {
+        Web3 customer = await chain.NewAccountAsync(ether: 1, Cancel);
+        BigInteger balance = await BalanceAsync(customer);
+        await chain.BreakNextPromiseAsync(status, Cancel);
+        string hash = await PayAsync(customer);
+        await chain.AdvanceToAsync(hash, status, Cancel);
+
+        // An ordinary checkpoint is on L1 by then.
+        await Task.Delay(2 * DevChain.Plan.Slot, chain.Host.Clock, Cancel);
+
+        Block committed =
+            await customer.Client.SendRequestAsync<Block>("eth_getBlockByNumber", null, "committed", false);
+        Assert.IsType(held, ReportOf(hash).Status);
+        Assert.Equal(isFinal, chain.Host.Replica.View.Latest.Number == committed.Number.Value);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => chain.AdvanceToAsync(hash, status + 1, Cancel));
+
+        await chain.AdvanceToAsync(hash, DevStatus.Broken, Cancel);
+
+        Assert.IsType<TransactionStatus.Dropped>(ReportOf(hash).Status);
+        Assert.Contains(ReportOf(hash).History, static step => step.Broken is BreakReason.DataLost);
+        Assert.Equal(balance, await BalanceAsync(customer));
+    }
+
+    [Theory]
+    [InlineData("rpc", "anvil_impersonateAccount", "https://shop.example", HttpStatusCode.Forbidden)]
+    [InlineData("rpc", "anvil_impersonateAccount", "http://localhost.shop.example", HttpStatusCode.Forbidden)]
+    [InlineData("rpc", "anvil_impersonateAccount", "null", HttpStatusCode.Forbidden)]
+    [InlineData("rpc", "anvil_impersonateAccount", "http://localhost:5173", HttpStatusCode.OK)]
+    [InlineData("rpc", "eth_getTransactionCount", "https://shop.example", HttpStatusCode.OK)]
+    [InlineData("l1", "eth_getTransactionCount", "https://shop.example", HttpStatusCode.Forbidden)]
+    [InlineData("l1", "eth_getTransactionCount", "http://127.0.0.1:5173", HttpStatusCode.OK)]
+    public async Task Only_pages_of_this_machine_reach_the_cheats_and_L1(
+        string path, string method, string origin, HttpStatusCode expected)
+    {
+        using HttpClient http = new() { BaseAddress = chain.Address, DefaultRequestHeaders = { { "Origin", origin } } };
+        var request = new { jsonrpc = "2.0", id = 1, method, @params = (string[])[Shop, "latest"] };
+        foreach (object body in (object[])[request, new[] { request }])
+        {
+            using HttpResponseMessage response = await http.PostAsJsonAsync(path, body, Cancel);
+            Assert.Equal(expected, response.StatusCode);
+        }
+    }
+
+    [Fact]
+    public async Task A_revert_reaches_an_older_snapshot_and_years_pass_at_once()
+    {
+        Web3 customer = await chain.NewAccountAsync(ether: 2, Cancel);
+        BigInteger balance = await BalanceAsync(customer);
+        await using (await chain.SnapshotAsync(Cancel))
+        {
+            await PayAsync(customer);
+            await chain.SnapshotAsync(Cancel);
+            await chain.AdvanceTimeAsync(TimeSpan.FromDays(5 * 365), Cancel);
+            await chain.AdvanceToAsync(await PayAsync(customer), DevStatus.Committed, Cancel);
+        }
+
+        Assert.Equal(balance, await BalanceAsync(customer));
+    }
+
+    [Fact]
+    public async Task A_further_fixture_has_a_chain_of_its_own_in_the_present()
+    {
+        await PayAsync(await chain.NewAccountAsync(ether: 1, Cancel));
+        DateTimeOffset now = TimeProvider.System.GetUtcNow();
+
+        await using PreconfFixture further = new();
+
+        Web3 customer = await further.NewAccountAsync(ether: 1, Cancel);
+        Assert.Equal(0, await BalanceAsync(customer));
+        Assert.InRange(further.Host.Clock.GetUtcNow(), now.AddSeconds(-1), now.AddHours(1));
     }
 
     [Fact]

@@ -374,6 +374,9 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
         return _producer.BuildAsync(request, publisher, cancellationToken);
     }
 
+    /// <summary>Whether a chunk is being built or executed. The view has it only from its first flashblock.</summary>
+    internal bool IsExecuting => _lane.IsRunning;
+
     /// <summary>Takes a signed chunk over that was built here. Its verdict waits for the second execution.</summary>
     /// <returns>Completes when it is durable: before, it must not go out.</returns>
     public async Task<AdoptOutcome> AdoptAsync(ChunkProposal proposal)

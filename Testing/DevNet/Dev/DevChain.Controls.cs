@@ -23,14 +23,15 @@ public partial class DevChain
     public Task AdvanceTimeAsync(TimeSpan by, CancellationToken cancellationToken = default) =>
         JumpAsync(now => now + by, cancellationToken);
 
-    /// <summary>Seals the block under construction, and then so many more, up to 1,000.</summary>
+    /// <summary>Seals so many blocks, up to 1,000. The first is the one under construction, if there is one.</summary>
     public Task MineAsync(int blocks = 1, CancellationToken cancellationToken = default) => InTurnAsync(
         async () =>
         {
             ArgumentOutOfRangeException.ThrowIfNegative(blocks);
             ArgumentOutOfRangeException.ThrowIfGreaterThan(blocks, MostMinedBlocks);
+            ulong last = Host.Replica.View.Latest.Number + (ulong)blocks;
             await Node.SealAsync(cancellationToken);
-            for (ulong last = Host.Replica.View.Latest.Number + (ulong)blocks; Host.Replica.View.Latest.Number < last;)
+            while (Host.Replica.View.Latest.Number < last)
             {
                 RequireQuorum("mine");
                 await Node.CheatAsync([], cancellationToken);
@@ -74,8 +75,8 @@ public partial class DevChain
 
     /// <summary>Plans that the next transaction loses a status, once it is advanced to Broken.</summary>
     /// <param name="status">
-    /// With Preconfirmed or Attested it gets no further, and is then lost for good with all that came after it.
-    /// With Checkpointed, L1 loses its checkpoint, which the node then posts again.
+    /// Up to Locked it gets no further, and is then lost for good with all that came after it. With Checkpointed or
+    /// Proven, L1 loses its checkpoint or its proof, which the node then posts again.
     /// </param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public Task BreakNextPromiseAsync(DevStatus status, CancellationToken cancellationToken = default) => InTurnAsync(
@@ -84,10 +85,10 @@ public partial class DevChain
             RequireQuorum("plan a broken promise");
             _break = status switch
             {
-                DevStatus.Preconfirmed or DevStatus.Attested =>
+                >= DevStatus.Preconfirmed and <= DevStatus.Locked =>
                     new(status, await CopyAsync(cancellationToken), Host.Replica.View.Latest.Number),
-                DevStatus.Checkpointed => new(status, null, 0),
-                _ => throw new ArgumentException("A test can break preconfirmed, attested or checkpointed."),
+                DevStatus.Checkpointed or DevStatus.Proven => new(status, null, 0),
+                _ => throw new ArgumentException("A test can break a status from preconfirmed to proven."),
             };
         },
         cancellationToken);
@@ -134,8 +135,8 @@ public partial class DevChain
 
     private async Task ReachAsync(Hash256 hash, DevStatus status, CancellationToken token)
     {
-        bool isBroken = Node.ReportOf(hash).History.Any(static step => step.Broken is not null);
-        if (status == DevStatus.Broken && !isBroken)
+        _ = Node.ReportOf(hash);
+        if (status == DevStatus.Broken && !await Node.IsBrokenAsync(hash, token))
         {
             if (_break is not { } planned)
             {
@@ -149,8 +150,8 @@ public partial class DevChain
             }
 
             await (planned.Copy is { } copy
-                ? RestoreAsync(copy, keepsPromises: true)
-                : Node.ReorganiseBelowAsync(hash, token));
+                ? LoseDataAsync(copy)
+                : Node.ReorganiseBelowAsync(hash, planned.Status, token));
             _break = null;
         }
         else if (status != DevStatus.Broken && status > DevStatus.Proposed && status > FindCeiling(Host.Replica)
@@ -167,6 +168,10 @@ public partial class DevChain
         _isSilent ? DevStatus.Preconfirmed
         : _break is { Copy: not null } planned && planned.HasBegun(replica.View) ? planned.Status
         : DevStatus.Finalized;
+
+    /// <summary>A checkpoint needs no lock to reach L1, so silent validators cannot hold a committed block.</summary>
+    private bool HoldsCheckpoints() =>
+        _node is { } node && FindCeiling(node.Host.Replica) is DevStatus.Committed or DevStatus.Locked;
 
     private void RequireQuorum(string goal)
     {

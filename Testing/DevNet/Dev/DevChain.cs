@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Execution.Processing;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Silo.Adapters;
@@ -20,17 +21,26 @@ namespace Cloud.Testing.Dev;
 /// <remarks>Its calls are thread-safe, and run one after the other.</remarks>
 public partial class DevChain : IAsyncDisposable
 {
+    internal const string AnyPort = "http://127.0.0.1:0";
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("preconf-dev-");
     private readonly SemaphoreSlim _turn = new(1);
-    private readonly RollupPlan _plan;
+    private readonly ReadyFolder _ready;
     private readonly Func<RollupHostOptions, CancellationToken, Task<DevHost>> _start;
     private readonly List<int> _snapshots = [];
     private int _copies;
+    private int _running;
     private DevFront? _front;
     private DevNode? _node;
 
-    internal DevChain(RollupPlan plan, Func<RollupHostOptions, CancellationToken, Task<DevHost>> start) =>
-        (_plan, _start) = (FundedAccounts.AddTo(plan, Accounts.Length, throughInbox: false), start);
+    // A paused node on the newest snapshot, so that a revert only has to switch to it.
+    private (int Copy, Task<DevNode> Node)? _spare;
+
+    // The end of the nodes that reverts have left.
+    private Task _ending = Task.CompletedTask;
+
+    internal DevChain(ReadyFolder ready, Func<RollupHostOptions, CancellationToken, Task<DevHost>> start) =>
+        (_ready, _start) = (ready, start);
 
     /// <summary>The gateway: dashboard and REST. It stays the same through snapshots and reverts.</summary>
     public Uri Address => _front!.Address;
@@ -45,7 +55,7 @@ public partial class DevChain : IAsyncDisposable
     public Address Rollup { get; private set; }
 
     /// <summary>Chain id of the L2.</summary>
-    public ulong ChainId => _plan.ChainId;
+    public ulong ChainId => _ready.Plan.ChainId;
 
     /// <summary>Accounts with 10,000 ETH, whose keys wallets and tools know.</summary>
     public ImmutableArray<TestAccount> Accounts { get; } =
@@ -73,14 +83,21 @@ public partial class DevChain : IAsyncDisposable
 
     private DevNode Node => _node ?? throw new InvalidOperationException("The chain does not run.");
 
-    private string Data => Path.Combine(_folder.FullName, "data");
+    private string Data => FolderOf(_running);
 
     /// <summary>Keeps both chains and their clock as they are now. The node restarts for that.</summary>
     /// <returns>The snapshot. Disposing it reverts to it.</returns>
     public async Task<DevSnapshot> SnapshotAsync(CancellationToken cancellationToken = default)
     {
         int id = 0;
-        await InTurnAsync(async () => _snapshots.Add(id = await CopyAsync(cancellationToken)), cancellationToken);
+        await InTurnAsync(
+            async () =>
+            {
+                await DropSpareAsync();
+                _snapshots.Add(id = await CopyAsync(cancellationToken));
+                _spare = (id, Task.Run(() => StartSpareAsync(id), CancellationToken.None));
+            },
+            cancellationToken);
         return new DevSnapshot(this, id);
     }
 
@@ -95,7 +112,7 @@ public partial class DevChain : IAsyncDisposable
                     $"There is no snapshot {snapshot}. A revert uses up its snapshot and all later ones."));
             }
 
-            return RestoreAsync(snapshot, keepsPromises: false);
+            return RestoreAsync(snapshot);
         },
         cancellationToken);
 
@@ -107,7 +124,7 @@ public partial class DevChain : IAsyncDisposable
         await InTurnAsync(
             async () =>
             {
-                await StopAsync();
+                await Task.WhenAll(DropSpareAsync(), StopAsync(), _ending);
                 if (Directory.Exists(_folder.FullName))
                 {
                     _folder.Delete(recursive: true);
@@ -119,7 +136,14 @@ public partial class DevChain : IAsyncDisposable
     internal async Task OpenAsync(string listen, CancellationToken token)
     {
         _front = await DevFront.StartAsync(listen, new DevMethods(this), token);
-        await InTurnAsync(() => StartAsync(token), token);
+        await InTurnAsync(
+            async () =>
+            {
+                _ready.WriteTo(Data);
+                Serve(await StartAsync(_running, token));
+                await Node.DrawAsync(token);
+            },
+            token);
         Rollup = Host.Deployment.Genesis.Rollup;
     }
 
@@ -142,7 +166,8 @@ public partial class DevChain : IAsyncDisposable
     private async Task<int> CopyAsync(CancellationToken token)
     {
         await Node.SealAsync(token);
-        await RestartAsync(() =>
+        await StopAsync();
+        try
         {
             string copy = FolderOf(++_copies);
             foreach (string file in Directory.EnumerateFiles(Data, "*", SearchOption.AllDirectories))
@@ -151,36 +176,64 @@ public partial class DevChain : IAsyncDisposable
                 Directory.CreateDirectory(Path.GetDirectoryName(target)!);
                 File.Copy(file, target);
             }
-        });
+        }
+        finally
+        {
+            // Nothing cancels it, since that would leave the chain stopped.
+            Serve(await StartAsync(_running, CancellationToken.None));
+        }
+
         return _copies;
     }
 
     /// <summary>With its log of promises, the node finds what it has lost, and reports that as broken.</summary>
-    private Task RestoreAsync(int copy, bool keepsPromises) => RestartAsync(() =>
+    private async Task LoseDataAsync(int copy)
     {
-        if (keepsPromises)
-        {
-            const string log = RollupHost.PromiseFile;
-            File.Move(Path.Combine(Data, log), Path.Combine(FolderOf(copy), log), overwrite: true);
-        }
-
-        Directory.Delete(Data, recursive: true);
-        Directory.Move(FolderOf(copy), Data);
-        _snapshots.RemoveAll(other => other >= copy);
-        (_break, _isSilent) = (null, false);
-    });
-
-    /// <summary>Nothing cancels it, since that would leave the chain stopped.</summary>
-    private async Task RestartAsync(Action change)
-    {
+        const string log = RollupHost.PromiseFile;
         await StopAsync();
-        try
+        File.Move(Path.Combine(Data, log), Path.Combine(FolderOf(copy), log), overwrite: true);
+        await RestoreAsync(copy);
+    }
+
+    /// <summary>Goes on in a copy's folder. The node that ran until now ends in the background.</summary>
+    private async Task RestoreAsync(int copy)
+    {
+        await (_spare?.Copy > copy ? DropSpareAsync() : Task.CompletedTask);
+        Task<DevNode> starting = _spare?.Copy == copy ? TakeSpare() : StartAsync(copy, CancellationToken.None);
+        _snapshots.RemoveAll(other => other >= copy);
+        (DevNode? left, string folder, Task earlier) = (_node, Data, _ending);
+        Serve(await starting);
+        (_running, _break, _isSilent) = (copy, null, false);
+        _ending = Task.Run(async () =>
         {
-            change();
+            await (left?.DisposeAsync() ?? default);
+            Directory.Delete(folder, recursive: true);
+            await earlier;
+        });
+
+        async Task<DevNode> TakeSpare()
+        {
+            Task<DevNode> spare = _spare.Value.Node;
+            _spare = null;
+            await (await spare).ResumeAsync();
+            return await spare;
         }
-        finally
+    }
+
+    private async Task<DevNode> StartSpareAsync(int copy)
+    {
+        DevNode spare = await StartAsync(copy, CancellationToken.None);
+        spare.Pause();
+        return spare;
+    }
+
+    /// <summary>Its folder stays, and a revert to it starts a node anew.</summary>
+    private async Task DropSpareAsync()
+    {
+        if (_spare is (_, { } spare))
         {
-            await StartAsync(CancellationToken.None);
+            _spare = null;
+            await (await spare).DisposeAsync();
         }
     }
 
@@ -190,29 +243,34 @@ public partial class DevChain : IAsyncDisposable
         await (Interlocked.Exchange(ref _node, null)?.DisposeAsync() ?? default);
     }
 
-    private async Task StartAsync(CancellationToken token)
+    private void Serve(DevNode node)
     {
-        DevNetL1 l1 = new() { Timers = new() };
-        RollupHostOptions options = new()
+        _node = node;
+        _front?.Serve(node.Host.Address, node.L1.Address);
+    }
+
+    private async Task<DevNode> StartAsync(int copy, CancellationToken token)
+    {
+        DevNetL1 l1 = new() { Timers = new(), TrustsSenders = true };
+        RollupHostOptions options = ReadyFolder.OptionsOf(_ready.Plan, FolderOf(copy), l1) with
         {
-            DataFolder = Data,
-            Plan = _plan,
-            Payer = LocalL1.Rich,
-            OwnL1 = l1,
-            Listen = "http://127.0.0.1:0",
+            SharedL1 = new L1Client(new CensoringL1(l1, HoldsCheckpoints)),
             LogLevel = LogLevel.Error,
             Overrides = new Dictionary<string, string?> { ["Gateway:Keys:OperatorKey"] = OperatorKey },
             Configure = Configure,
         };
-        _node = new DevNode(await _start(options, token), l1);
+        DevNode node = new(await _start(options, token), l1);
         l1.Chain.StopSaving();
-        _front?.Release(Host.Address, l1.Address);
+        return node;
     }
 
     private void Configure(WebApplicationBuilder host)
     {
         // A jump of the clock raises alarms for a moment. A wait that fails names those that stay.
         host.Logging.AddFilter("Cloud.Gateway.Health.AlarmReporter", LogLevel.None);
+
+        // Orleans logs an error for each message that is under way when a snapshot stops the node.
+        host.Logging.AddFilter("Orleans", LogLevel.Critical);
 
         // Only transactions and mining make blocks, so that a test can count them.
         PipelineOptions usual = host.Services.Where(static service => !service.IsKeyedService)

@@ -53,10 +53,14 @@ internal sealed class DevFront : IAsyncDisposable
         return front;
     }
 
-    /// <summary>Requests wait from now on, until the next <see cref="Release"/>.</summary>
+    /// <summary>Requests wait from now on, until the next <see cref="Serve"/>.</summary>
     internal void Hold() => _targets = _targets.Task.IsCompleted ? NewTargets() : _targets;
 
-    internal void Release(Uri gateway, Uri l1) => _targets.SetResult((gateway, l1));
+    internal void Serve(Uri gateway, Uri l1)
+    {
+        Hold();
+        _targets.SetResult((gateway, l1));
+    }
 
     private static TaskCompletionSource<(Uri, Uri)> NewTargets() =>
         new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Cloud.Execution.Processing;
 using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
@@ -7,8 +8,11 @@ using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
+using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Watching;
 using Cloud.Silo.Hosting;
 using Cloud.Testing.L1;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Testing.Dev;
 
@@ -24,12 +28,15 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(8);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false });
 
     internal RollupHost Host => started.Host;
 
     internal LocalL1 L1 => l1.Chain;
 
     private ReplicaNode Replica => Host.Replica;
+
+    private RollupL1 Watched => Host.Services.GetRequiredService<RollupL1>();
 
     private ConsensusTimetable Times => Replica.Timetable.Consensus;
 
@@ -39,6 +46,19 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
         {
             await part.DisposeAsync();
         }
+    }
+
+    /// <summary>Stops the clock and L1's blocks.</summary>
+    internal void Pause() => l1.Stop();
+
+    internal Task ResumeAsync() => l1.RunAsync(Times.Timing.L1Slot);
+
+    /// <summary>Has L1 draw the running committee, which a ready folder of some age lacks.</summary>
+    internal Task DrawAsync(CancellationToken token)
+    {
+        return HurryAsync("draw a committee", () => Watched.View?.State.Committees.ContainsKey(Epoch()) == true, token);
+
+        ulong Epoch() => Host.Deployment.Genesis.Committee.EpochOf(Times.BuildingSlotAt(Host.Clock.GetUtcNow()) ?? 0);
     }
 
     internal ulong NonceOf(Address account)
@@ -73,8 +93,19 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
     internal TransactionReport ReportOf(Hash256 hash) => Replica.FindReport(in hash)
         ?? throw new ArgumentException($"The chain does not know the transaction {hash}.");
 
-    internal Task ReachAsync(Hash256 hash, DevStatus status, CancellationToken token) =>
-        HurryAsync($"make {hash} {status}", () => Has(hash, status), token);
+    internal Task ReachAsync(Hash256 hash, DevStatus status, CancellationToken token) => HurryAsync(
+        $"make {hash} {status}",
+        async () => status == DevStatus.Broken ? await IsBrokenAsync(hash, token) : Has(hash, status),
+        token);
+
+    /// <summary>Asks the Status API, as an app does. The replica has no history of a settled transaction.</summary>
+    internal async Task<bool> IsBrokenAsync(Hash256 hash, CancellationToken token)
+    {
+        using HttpResponseMessage answer =
+            await Http.GetAsync(new Uri(Host.Address, $"api/v1/transactions/{hash}"), token);
+        return answer.IsSuccessStatusCode
+            && JsonNode.Parse(await answer.Content.ReadAsStringAsync(token))?["broken"] is JsonArray { Count: > 0 };
+    }
 
     internal bool Has(Hash256 hash, DevStatus status) => Has(ReportOf(hash), status);
 
@@ -123,17 +154,21 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
         await HurryAsync("follow L1", () => Replica.View.L1Head?.Number > head, token);
     }
 
-    /// <summary>Takes a transaction's checkpoint off L1.</summary>
-    internal Task ReorganiseBelowAsync(Hash256 hash, CancellationToken token)
+    /// <summary>Takes a transaction's checkpoint or proof off L1.</summary>
+    internal async Task ReorganiseBelowAsync(Hash256 hash, DevStatus lost, CancellationToken token)
     {
-        ulong block = ReportOf(hash).History.Select(static step => step.Status)
-            .OfType<TransactionStatus.Checkpointed>().Last().Proof.Block.Number;
-        return ReorganiseAsync(head => (long)(head - block) + 1, token);
+        long time = (long)Replica.View.FindTransaction(in hash)!.Block.Header.Timestamp;
+        ulong slot = Times.BuildingSlotAt(DateTimeOffset.FromUnixTimeSeconds(time)) ?? 0;
+        CheckpointTrace? trace = await Watched.ReadSlotAsync(slot, token) is var (number, _)
+            ? Watched.Watcher.FindCheckpoint(number)
+            : null;
+        ulong block = (lost == DevStatus.Proven ? trace?.ProvenIn : trace?.Posted.Block)?.Number
+            ?? throw new InvalidOperationException($"On L1 the transaction {hash} is not {lost}.");
+        await ReorganiseAsync(head => (long)(head - block) + 1, token);
     }
 
     private bool Has(TransactionReport report, DevStatus status) => (status, report.Status) switch
     {
-        (DevStatus.Broken, _) => report.History.Any(static step => step.Broken is not null),
         (_, TransactionStatus.Dropped dropped) =>
             throw new InvalidOperationException($"The transaction {report.Hash} was dropped: {dropped.Reason}"),
         (_, TransactionStatus.Preconfirmed) => status == DevStatus.Preconfirmed,
@@ -152,12 +187,15 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
 
     private async Task<ulong> ReadL1HeadAsync(CancellationToken token) => (await L1.Client.GetHeadAsync(token)).Number;
 
-    private async Task HurryAsync(string goal, Func<bool> isDone, CancellationToken token)
+    private Task HurryAsync(string goal, Func<bool> isDone, CancellationToken token) =>
+        HurryAsync(goal, () => Task.FromResult(isDone()), token);
+
+    private async Task HurryAsync(string goal, Func<Task<bool>> isDone, CancellationToken token)
     {
         TimeProvider real = TimeProvider.System;
         long begun = real.GetTimestamp();
-        (long moved, ulong sealing, ulong mined) = (begun, 0, 0);
-        while (!isDone())
+        (long moved, ulong sealing, ulong mined, TimeSpan wake) = (begun, 0, 0, TimeSpan.Zero);
+        while (!await isDone())
         {
             TimeSpan spent = real.GetElapsedTime(begun);
             if (spent > Patience)
@@ -172,10 +210,16 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
             {
                 sealing = Replica.View.Position.Block;
                 await MoveAsync(Step - TimeSpan.FromTicks(Host.Clock.GetUtcNow().UtcTicks % Step.Ticks), token);
-                (mined, moved) = (await ReadL1HeadAsync(token), real.GetTimestamp());
+                (mined, moved, wake) = (await ReadL1HeadAsync(token), real.GetTimestamp(), TimeSpan.Zero);
             }
 
-            l1.Timers!.WakePolls();
+            // Ever less often after a step, since the polls would take the CPU from the work that is awaited.
+            if (real.GetElapsedTime(moved) is var still && still >= wake)
+            {
+                wake = (2 * still) + Poll;
+                l1.Timers!.WakePolls();
+            }
+
             await Task.Delay(Poll, real, token);
         }
     }
@@ -198,8 +242,11 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
         ulong ended = view.Recent.LastOrDefault(block => block.Slot < building)?.Number ?? 0;
         bool isDue = Replica.Pool.Counts.Pending > 0 || view.L1Head?.Number < mined
             || view.Committed?.Number < sealing || view.Tips.Checkpointed.Number < ended;
-        return view.Latest.Number < sealing
-            || (isDue && Directory.EnumerateDirectories("/proc/self/task").Count(IsWorking) > 1);
+
+        // The next slot does not wait for a chunk that has shown nothing, and would build a rival of it.
+        bool isUnseen = Replica.IsExecuting && view.Pending is null;
+        return isUnseen || view.Latest.Number < sealing
+            || (isDue && Directory.EnumerateDirectories("/proc/self/task").Where(IsWorking).Skip(1).Any());
     }
 
     /// <summary>Whether a thread runs, or waits for a processor or the disk. The one that asks does.</summary>

@@ -34,6 +34,9 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
     /// <inheritdoc cref="ChainClock.Timers"/>
     internal JumpingTimers? Timers { get; init; }
 
+    /// <inheritdoc cref="LocalL1.TrustSendersAsync"/>
+    internal bool TrustsSenders { get; init; }
+
     /// <summary>The chain.</summary>
     public LocalL1 Chain => _chain ?? throw new InvalidOperationException("L1 is not open.");
 
@@ -89,6 +92,11 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
                 "Leave --realistic-l1 out, or name another data folder for a new chain.");
         }
 
+        if (TrustsSenders)
+        {
+            await _chain.TrustSendersAsync(cancellationToken).ConfigureAwait(false);
+        }
+
         DateTimeOffset head = await _chain.HeadTimeAsync(cancellationToken).ConfigureAwait(false);
         _clock = new ChainClock(head > begin ? head : begin) { Timers = Timers };
         if (!isNew && begin > head)
@@ -123,6 +131,7 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
     /// <inheritdoc/>
     public async Task RunAsync(TimeSpan interval, CancellationToken cancellationToken = default)
     {
+        await _paused.ConfigureAwait(false);
         ((ChainClock)Clock).Run();
         _file ??= new ClockFile(_clockPath, Clock);
         await Chain.SetTimeAsync(Clock.GetUtcNow(), cancellationToken).ConfigureAwait(false);

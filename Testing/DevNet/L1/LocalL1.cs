@@ -51,6 +51,9 @@ public sealed class LocalL1 : IAsyncDisposable
     /// <summary>In what it behaves like Ethereum; null for a plain one.</summary>
     public L1Habits? Habits => _proxy?.Habits;
 
+    /// <summary>Anvil's own JSON-RPC, without habits.</summary>
+    internal IJsonRpc Rpc => _anvil.Rpc;
+
     private string HabitsFile => HabitsFileIn(Path.GetDirectoryName(_state)!);
 
     /// <summary>An account with all the money.</summary>
@@ -245,6 +248,10 @@ public sealed class LocalL1 : IAsyncDisposable
             await GiveAsync(TestAccount.Of(i).Address, FundedAccounts.Funds, cancellationToken).ConfigureAwait(false);
         }
     }
+
+    /// <summary>Anvil then takes blobs unchecked. Loading what checks them costs each anvil seconds of a CPU.</summary>
+    internal Task TrustSendersAsync(CancellationToken cancellationToken) =>
+        AskAsync("anvil_autoImpersonateAccount", [true], cancellationToken);
 
     /// <summary>Keeps the chain as it is now.</summary>
     internal Task KeepAsync(CancellationToken cancellationToken) => DurableFile.WriteAsync(_state, stream => _anvil.CopyStateAsync(stream, cancellationToken));

@@ -1,10 +1,8 @@
 // A chain for tests. It runs in the program `preconf-cloud`, so this module needs Node.js.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { createInterface } from 'node:readline';
 import { createTestClient, http, type Address, type Chain, type Hash, type Hex, type TestClient } from 'viem';
 import { privateKeyToAccount, type PrivateKeyAccount } from 'viem/accounts';
 import type { Anchor, Status } from './client/types.js';
+import { programOf, timeoutMs } from './dev-program.js';
 
 export interface StartOptions {
   /** The program with its first arguments. By default `preconf-cloud`, on the PATH. */
@@ -23,7 +21,7 @@ export type TestChain = Chain & Anchor & {
   accounts: PrivateKeyAccount[];
   /** viem's test client, for code, storage, nonces and impersonation. */
   testClient: TestClient<'anvil'>;
-  /** What the program has printed, such as its errors. */
+  /** What the program has printed for all its chains, such as errors. */
   log: string[];
   snapshot: () => Promise<Hex>;
   revert: (snapshot: Hex) => Promise<void>;
@@ -32,7 +30,7 @@ export type TestChain = Chain & Anchor & {
   increaseTime: (by: Duration) => Promise<void>;
   advanceTo: (hash: Hash, status: Exclude<Status, 'pending' | 'stored' | 'ordered'> | 'broken') => Promise<void>;
   /** The next transaction loses this status when it is advanced to `broken`. */
-  breakNextPromise: (status: 'preconfirmed' | 'attested' | 'checkpointed') => Promise<void>;
+  breakNextPromise: (status: Exclude<Status, 'pending' | 'stored' | 'ordered' | 'finalized'>) => Promise<void>;
   silenceQuorum: (isSilent?: boolean) => Promise<void>;
   reorganiseL1: (depth: number) => Promise<void>;
   /** Gives the URL of a bundler that pays the gas of calls to these contracts. */
@@ -40,45 +38,10 @@ export type TestChain = Chain & Anchor & {
   stop: () => Promise<void>;
 };
 
-/** The line that the program prints when it is ready. */
-interface Ready extends Anchor {
-  url: string;
-  operatorKey: string;
-  keys: Hex[];
-  chain: Chain;
-}
-
-/** Above the program's own limits, whose errors name the cause. */
-const timeoutMs = 600_000;
-
-/** Ends the program when its input closes, which the system does also if a test's worker is killed. */
-const guard = 'exec 3<&0; "$@" & child=$!; { read -r _ <&3; kill $child; } >/dev/null 2>&1 & wait $child';
-
-/** Starts a rollup with its own L1. */
+/** Starts a rollup with its own L1. All chains of a process with the same options share one program. */
 export async function startChain({ command = ['preconf-cloud'], secondProver }: StartOptions = {}): Promise<TestChain> {
   const options = ['--dev', '--listen', 'http://127.0.0.1:0', ...secondProver ? ['--second-prover'] : []];
-
-  // The program would take the variables that name another gateway or L1 for its own settings.
-  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('PRECONF_')));
-  const child = spawn('/bin/sh', ['-c', guard, 'sh', ...command, ...options], { env });
-  const ended = once(child, 'close');
-  const stop = async (): Promise<void> => {
-    child.stdin.end();
-    await ended;
-  };
-  const log: string[] = [];
-  createInterface(child.stderr).on('line', (line) => log.push(line));
-  const { url, l1, rollup, operatorKey, keys, chain } = await new Promise<Ready>((resolve, reject) => {
-    createInterface(child.stdout).on('line', (line) =>
-      line.startsWith('{"url":') ? resolve(JSON.parse(line) as Ready) : log.push(line));
-    const fail = () => reject(new Error(`${command.join(' ')} has started no chain. ${log.join('\n')}`));
-    ended.then(fail, reject);
-    setTimeout(fail, timeoutMs).unref();
-  }).catch((error: unknown) => {
-    child.stdin.end();
-    throw error;
-  });
-
+  const { url, l1, rollup, operatorKey, keys, chain, log, stop } = await programOf([...command, ...options]).take();
   const transport = http(`${url}/rpc`, { retryCount: 0, timeout: timeoutMs });
   const client = createTestClient({ mode: 'anvil', chain, transport });
   const call = async (method: string, ...params: unknown[]): Promise<void> => {

@@ -5,7 +5,8 @@ import { createWalletClient, http, numberToHex, pad, parseEther, publicActions, 
 import { DroppedError, preconfActions } from '../../src/client/index.js';
 import { startChain } from '../../src/testing.js';
 
-const chain = await startChain({ command: ['dotnet', process.env['PROGRAM']!], secondProver: true });
+const options = { command: ['dotnet', process.env['PROGRAM']!], secondProver: true };
+const chain = await startChain(options);
 after(chain.stop);
 const { testClient } = chain;
 const client = createWalletClient({ account: chain.accounts[0]!, chain, transport: http(), cacheTime: 0 })
@@ -104,6 +105,20 @@ test('both implementations prove the chain after every kind of cheat', async () 
   assert.equal(await client.getStorageAt({ address: counter, slot: '0x0' }), pad('0x2a'));
   assert.equal(await client.getBalance({ address: whale }), 40n);
   assert.equal(await client.getTransactionCount({ address: whale }), 11);
+});
+
+test('a further chain comes from the same program, and has its own state and end', async () => {
+  const further = await startChain(options);
+  try {
+    assert.equal(further.log, chain.log);
+    await further.setBalance(addressOf(9), 1n);
+    await further.mine();
+    assert.equal(await further.testClient.extend(publicActions).getBalance({ address: addressOf(9) }), 1n);
+  } finally {
+    await further.stop();
+  }
+  await assert.rejects(further.mine(), /HTTP request failed/);
+  assert.equal(await client.getBalance({ address: addressOf(9) }), 0n);
 });
 
 test('a program that does not start says why', () =>
