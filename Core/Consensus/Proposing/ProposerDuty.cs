@@ -354,6 +354,9 @@ internal sealed partial class ProposerDuty(
         lists?.Open(build.Deadline, build.IsLast, this, _ended.Token);
         BuildOutcome outcome = await replica.Node.BuildAsync(request, this, _ended.Token);
         lists?.Close();
+
+        // The new block can have left a debt, or have paid it off.
+        Apply(Available);
         switch (outcome)
         {
             case BuildOutcome.Sealed sealedOne:

@@ -110,6 +110,7 @@ internal sealed class BuilderSource(BuilderSession session, TransactionPool pool
 
     private bool Fits(PoolEntry entry) =>
         entry.Transaction.GasLimit <= Math.Min(session.Plan.Limits.Gas, session.Plan.MaxTransactionGas)
+        && (session.Plan.Context.Pace is not { Debt: > 0 } || entry.Transaction.Data.IsEmpty)
         && entry.Transaction.Raw.Length <= session.Plan.Limits.Data
         && entry.Transaction.MaxFeePerGas >= session.Plan.Context.BaseFeePerGas;
 

@@ -360,8 +360,11 @@ public sealed partial class BlockExecution : IDisposable
         ExecutionResult result = _machine.Execute(
             new Message(sender, fields.To, fields.Value, fields.Data.Memory, (long)(fields.GasLimit - intrinsic.Standard), nonce));
         SlowGas += (ulong)_machine.SlowGas;
-        ProverGas += fields.GasLimit - (ulong)result.GasLeft + ProverGasWeights.Transaction
-            + (ulong)(_machine.ProverGas + ((_state.ColdKeys - coldKeys) * ProverGasWeights.ColdKey));
+
+        // Code that runs out of gas is weighed whole, so without the cap little gas could buy much weight.
+        ulong spent = fields.GasLimit - (ulong)result.GasLeft;
+        long extra = _machine.ProverGas + ((_state.ColdKeys - coldKeys) * ProverGasWeights.ColdKey);
+        ProverGas += Math.Min(spent * ProverGasWeights.Heaviest, spent + ProverGasWeights.Transaction + (ulong)extra);
         return result;
     }
 

@@ -1,4 +1,5 @@
 using Cloud.Deployment.Fees;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Building;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;

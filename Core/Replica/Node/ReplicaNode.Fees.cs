@@ -16,8 +16,12 @@ public sealed partial class ReplicaNode
 
     /// <summary>
     /// Whether empty blocks should lower the base fee: it is far above the floor, or a transaction pays only the floor.
+    /// They also pay off a debt of slow gas, for which calls wait.
     /// </summary>
-    public bool AwaitsLowerBaseFee =>
-        FeeFloor is { } floor && Pool.Head.BaseFeePerGas is var baseFee && floor < baseFee
-        && (_fees.IsFarAbove(floor, baseFee) || Pool.HasNextWithFeeCap(floor, baseFee));
+    public bool AwaitsLowerBaseFee => IsInDebt
+        || (FeeFloor is { } floor && Pool.Head.BaseFeePerGas is var baseFee && floor < baseFee
+            && (_fees.IsFarAbove(floor, baseFee) || Pool.HasNextWithFeeCap(floor, baseFee)));
+
+    private bool IsInDebt =>
+        View.Latest is { Used: { Pace: not null } used } newest && used.SlowGasLoad >= 2 * newest.Header.GasLimit;
 }

@@ -38,7 +38,8 @@ internal sealed class ProposerFees(BlockRules rules, int chunksPerSlot, FeePolic
 
     /// <summary>The extraData of a new chunk.</summary>
     internal Bytes ExtraDataAfter(ParentState parent) => Floor is { } floor
-        ? FeeTarget.Encode(Target.For(floor, rules.Genesis.Fees.BaseFeeAfter(parent.Header), parent.Used))
+        ? FeeTarget.Encode(new HonestTarget(rules.At(parent.Header.Timestamp).Genesis, chunksPerSlot)
+            .For(floor, rules.BaseFeeAfter(parent.Header), parent.Used))
         : default;
 
     /// <summary>A checkpoint's last blob may be nearly empty, so a quiet rollup that waits has no backlog.</summary>
