@@ -168,6 +168,7 @@ public sealed class SettlementSubject : ISubject
             Stake = Ether,
             Verifier = verifier,
             WithdrawalDelay = 0,
+            ChallengePeriod = 0,
         };
         L1Receipt created = Receipt(await deployer.DeployAsync(parameters, cancellation).ConfigureAwait(false));
         Address rollup = created.ContractAddress!.Value;
