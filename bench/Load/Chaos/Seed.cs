@@ -7,7 +7,7 @@ internal sealed class Seed : IAsyncDisposable
     private const int FaultSlots = 8;
 
     /// <summary>A move or a restore that has not ended after so many slots never will.</summary>
-    private const int LongestFaults = 80;
+    private const int LongestFaults = 100;
 
     /// <summary>More than all waits of a seed together. It ends a command that hangs, or never succeeds.</summary>
     private const int LongestSeed = 400;

@@ -15,8 +15,8 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     internal const string HostedName = "drill";
     internal const int EpochSlots = 2;
 
-    /// <summary>The proof window in epochs where a prover is to miss it. The default is two days.</summary>
-    internal const int ShortProofWindow = 8;
+    /// <summary>The proof window in epochs where a prover is to miss it: the least that a standby allows.</summary>
+    internal const int ShortProofWindow = 15;
 
     /// <summary>The least close delay that this proof window allows.</summary>
     internal const int CloseSlots = (ShortProofWindow + 1) * EpochSlots;
