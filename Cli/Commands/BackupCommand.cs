@@ -46,7 +46,10 @@ internal static class BackupCommand
     /// <summary>Makes the command that reads a backup.</summary>
     public static Command CreateRestore(Terminal terminal)
     {
-        Argument<FileInfo> file = new("file") { Description = "A backup that cloud backup has written" };
+        Argument<FileInfo> file = new("file")
+        {
+            Description = "A backup that cloud backup has written, or a file of the archive's folder backups",
+        };
         Option<DirectoryInfo> data = Data();
         Option<string?> snapshot = SnapshotCommand.Option();
         Option<IReadOnlyList<Uri>?> l1 = L1Options.L1();

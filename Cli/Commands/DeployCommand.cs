@@ -198,7 +198,7 @@ internal static class DeployCommand
             [request.Payer, keys?.Publisher, keys?.Keeper, .. keys?.Signers ?? [], .. request.Validators];
         Deployer deployer = new(
             l1ChainId,
-            !string.IsNullOrEmpty(password),
+            PasswordSeal.IsLong(password),
             request.Archive,
             new(plan.OwnProver, [.. others.OfType<IL1Signer>().Select(static key => key.Address)]),
             await GuardingParties.IsKeyAsync(client, l1ChainId, plan.Safeguards.Council, cancellationToken)

@@ -53,7 +53,7 @@ internal sealed class RollupCreation(string folder, CreationRecord record, Fleet
         RollupHostOptions host = fleet.Rollup;
         Deployer deployer = new(
             l1ChainId,
-            !string.IsNullOrEmpty(host.KeyPassword),
+            PasswordSeal.IsLong(host.KeyPassword),
             host.Blobs,
             new OwnKeys(default, [host.Payer.Address]),
             await GuardingParties.IsKeyAsync(client, l1ChainId, plan.Safeguards.Council, token).ConfigureAwait(false),

@@ -345,6 +345,12 @@ public sealed class RollupHost : IAsyncDisposable
                 Alarms)]);
         }
 
+        // Each silo of a cluster has the keys, and its database has the rest.
+        if (role.Signs && !silo.IsClustered && _archive is not null && PasswordSeal.IsLong(_options.KeyPassword))
+        {
+            services.AddDuties(_ => new ArchivedBackup(_archive.Store, folder, Deployment, new(_options.KeyPassword)));
+        }
+
         if (incidents is not null)
         {
             services.AddDuties(all => incidents.CopyFrom(all.GetRequiredService<StatusBook>()));

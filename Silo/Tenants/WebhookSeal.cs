@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
-using System.Security.Cryptography;
 using System.Text.Json;
 using Cloud.Deployment.Folders;
-using Cloud.L1.Keys;
 using Cloud.Storage;
 using Cloud.Tenants;
 
@@ -13,11 +11,7 @@ namespace Cloud.Silo.Tenants;
 /// <param name="password">That of the keys; null or empty for none.</param>
 internal sealed class WebhookSeal(string? password)
 {
-    private const int NonceLength = 12;
-    private const int TagLength = 16;
-
-    // The file is written every minute, and a keystore takes 128 MiB and half a second.
-    private (string Keystore, byte[] Key)? _key;
+    private readonly PasswordSeal _seal = new(password ?? "");
 
     internal TenantArchive Seal(TenantArchive archive)
     {
@@ -26,13 +20,9 @@ internal sealed class WebhookSeal(string? password)
             return archive;
         }
 
-        (string keystore, byte[] key) = _key ??= NewKey(password);
-        byte[] plain = JsonSerializer.SerializeToUtf8Bytes(archive.Config.State.Hooks, TenantArchive.Json);
-        SealedHooks box = new(
-            keystore, RandomNumberGenerator.GetBytes(NonceLength), new byte[plain.Length], new byte[TagLength]);
-        using AesGcm cipher = new(key, TagLength);
-        cipher.Encrypt(box.Nonce, plain, box.Text, box.Tag);
-        return With(archive, [], box);
+        PasswordSeal.Box box =
+            _seal.Seal(JsonSerializer.SerializeToUtf8Bytes(archive.Config.State.Hooks, TenantArchive.Json));
+        return With(archive, [], new(box.Keystore, box.Nonce, box.Text, box.Tag));
     }
 
     /// <exception cref="StorageException">The password does not open them, or they are damaged.</exception>
@@ -43,36 +33,9 @@ internal sealed class WebhookSeal(string? password)
             return archive;
         }
 
-        if (KeystoreFile.Decrypt(box.Keystore, password ?? "", out byte[] key) is KeyResult.Refused refused)
-        {
-            throw new StorageException(
-                StorageFault.AccessDenied,
-                file,
-                $"The webhooks cannot be decrypted: {refused.Message}.",
-                $"Give the password of the keys in {KeystoreFile.PasswordVariable}, or with --password-file.");
-        }
-
-        byte[] plain = new byte[box.Text.Length];
-        try
-        {
-            using AesGcm cipher = new(key, TagLength);
-            cipher.Decrypt(box.Nonce, box.Text, box.Tag, plain);
-        }
-        catch (Exception damage) when (damage is CryptographicException or ArgumentException)
-        {
-            throw new StorageException(
-                StorageFault.CorruptFile, file, "The webhooks are damaged.", "Take the file from a backup.", damage);
-        }
-
-        _key = (box.Keystore, key);
+        byte[] plain = _seal.Open(new(box.Keystore, box.Nonce, box.Text, box.Tag), file, "The webhooks");
         return With(
             archive, JsonSerializer.Deserialize<ImmutableArray<StoredWebhook>>(plain, TenantArchive.Json), null);
-    }
-
-    private static (string, byte[]) NewKey(string password)
-    {
-        byte[] key = RollupKeys.CreateKey();
-        return (KeystoreFile.Encrypt(key, password), key);
     }
 
     private static TenantArchive With(TenantArchive archive, ImmutableArray<StoredWebhook> hooks, SealedHooks? box) =>

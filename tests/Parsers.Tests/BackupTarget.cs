@@ -39,7 +39,7 @@ internal sealed class BackupTarget : Target
         File.WriteAllBytes(file, input);
         try
         {
-            return BackupArchive.Read(file, [Name]).ContainsKey(Name);
+            return BackupArchive.Read(file, null, [Name]).ContainsKey(Name);
         }
         catch (StorageException)
         {

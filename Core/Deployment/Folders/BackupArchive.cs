@@ -1,5 +1,6 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using System.Text.Json;
 using Cloud.Storage;
 
 namespace Cloud.Deployment.Folders;
@@ -15,31 +16,47 @@ internal static class BackupArchive
     // In bytes, of the archive and of what it unpacks to. A backup has some kilobytes.
     private const long MaxLength = 64 << 20;
 
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    {
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+    };
+
+    private static ReadOnlySpan<byte> SealedMagic => "{\"keystore\":"u8;
+
     private static ReadOnlySpan<byte> GzipMagic => [0x1f, 0x8b];
 
     private static ReadOnlySpan<byte> ZipMagic => [0x50, 0x4b, 0x03, 0x04];
 
+    /// <summary>Encrypts a backup as a whole. The readers below take the result with its password.</summary>
+    public static byte[] Seal(byte[] backup, PasswordSeal seal) =>
+        JsonSerializer.SerializeToUtf8Bytes(seal.Seal(backup), Json);
+
     /// <summary>Reads the files of the one folder in the archive that has all required ones.</summary>
     /// <param name="file">A tar file, with or without gzip, or a zip file.</param>
+    /// <param name="password">Opens one that is encrypted; null for none.</param>
     /// <param name="required">Names of files that a backup must have.</param>
     /// <param name="optional">Names of files that it may have.</param>
     /// <returns>Contents by name.</returns>
     /// <exception cref="StorageException">The file is damaged, or holds no backup or several.</exception>
-    public static Dictionary<string, byte[]> Read(string file, string[] required, params string[] optional) =>
-        Read(file, () => File.OpenRead(file), required, optional);
+    public static Dictionary<string, byte[]> Read(
+        string file, string? password, string[] required, params string[] optional) =>
+        Read(file, () => File.OpenRead(file), password, required, optional);
 
     /// <summary>The same for an archive that is not in its file yet.</summary>
-    public static Dictionary<string, byte[]> Read(string file, Func<Stream> open, string[] required, string[] optional)
+    public static Dictionary<string, byte[]> Read(
+        string file, Func<Stream> open, string? password, string[] required, string[] optional)
     {
         Dictionary<string, Dictionary<string, byte[]>> folders = [];
         long total = 0;
         try
         {
             using Stream packed = open();
-            ReadLayer(packed, gzipLayers: 2, Add);
+            ReadLayer(packed, layers: 3, Open, Add);
         }
-        catch (Exception exception) when (exception is IOException or InvalidDataException or FormatException
-            or UnauthorizedAccessException or NotSupportedException or OverflowException)
+        catch (Exception exception) when (exception is (IOException and not StorageException) or InvalidDataException
+            or FormatException or UnauthorizedAccessException or NotSupportedException or OverflowException
+            or JsonException)
         {
             throw new StorageException(
                 StorageFault.CorruptFile, file, $"The backup cannot be read: {exception.Message}", Remedy, exception);
@@ -60,6 +77,8 @@ internal static class BackupArchive
                 file,
                 $"The archive holds {complete.Length} rollups, such as in '{complete[0]}/' and '{complete[1]}/'.",
                 "Pack the files of one rollup alone.");
+
+        byte[] Open(PasswordSeal.Box box) => new PasswordSeal(password ?? "").Open(box, file, "The backup");
 
         void Add(string path, long length, Stream content)
         {
@@ -82,7 +101,8 @@ internal static class BackupArchive
         }
     }
 
-    private static void ReadLayer(Stream stream, int gzipLayers, Action<string, long, Stream> add)
+    private static void ReadLayer(
+        Stream stream, int layers, Func<PasswordSeal.Box, byte[]> open, Action<string, long, Stream> add)
     {
         // The copy can seek, which a pipe and a gzip stream cannot, and reading to the end verifies gzip's checksum.
         using MemoryStream copy = new();
@@ -94,10 +114,15 @@ internal static class BackupArchive
 
         copy.Position = 0;
         ReadOnlySpan<byte> content = copy.GetBuffer().AsSpan(0, (int)copy.Length);
-        if (content.StartsWith(GzipMagic) && gzipLayers > 0)
+        if (content.StartsWith(SealedMagic) && layers > 0)
+        {
+            using MemoryStream inner = new(open(JsonSerializer.Deserialize<PasswordSeal.Box>(content, Json)!));
+            ReadLayer(inner, layers - 1, open, add);
+        }
+        else if (content.StartsWith(GzipMagic) && layers > 0)
         {
             using GZipStream inner = new(copy, CompressionMode.Decompress);
-            ReadLayer(inner, gzipLayers - 1, add);
+            ReadLayer(inner, layers - 1, open, add);
         }
         else if (content.StartsWith(ZipMagic))
         {

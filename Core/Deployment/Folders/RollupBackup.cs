@@ -94,7 +94,7 @@ public static class RollupBackup
     /// <param name="dataFolder">A folder that holds no rollup.</param>
     /// <param name="now">The time. Whoever runs the rollup elsewhere has stopped before it.</param>
     /// <param name="further">Names of those files.</param>
-    /// <param name="password">Encrypts plain keys of a rollup on a public L1, which are refused without it.</param>
+    /// <param name="password">Opens an encrypted backup, and encrypts plain keys of a rollup on a public L1.</param>
     /// <returns>The rollup, and the first slot in which it signs.</returns>
     /// <exception cref="StorageException">The file is no backup, or the folder holds a rollup.</exception>
     public static (RollupDeployment Deployment, ulong SignFrom) Restore(
@@ -107,7 +107,7 @@ public static class RollupBackup
             throw new StorageException(StorageFault.AccessDenied, Path.Combine(dataFolder, found), "The folder holds a rollup.", "Name another folder with --data.");
         }
 
-        Dictionary<string, byte[]> entries = BackupArchive.Read(file, Files, [.. Optional, .. further]);
+        Dictionary<string, byte[]> entries = BackupArchive.Read(file, password, Files, [.. Optional, .. further]);
         entries[RollupKeys.FileName] = RollupKeys.ToStore(L1ChainIdIn(entries), entries[RollupKeys.FileName], password);
 
         // A file without a slot is refused at the start: a restore that is interrupted leaves no keys that sign.
@@ -121,6 +121,10 @@ public static class RollupBackup
         deployment.CheckGenesis(dataFolder);
         return (deployment, WriteSignFrom(dataFolder, deployment.Genesis.Timing, now, atLeast: 0));
     }
+
+    /// <summary>When a file that a backup holds was last written.</summary>
+    internal static DateTime ChangedAt(string dataFolder) =>
+        Files.Concat(Optional).Max(name => File.GetLastWriteTimeUtc(Path.Combine(dataFolder, name)));
 
     /// <summary>Makes a folder's validators sit out every slot that they may have signed, as after a restore.</summary>
     /// <param name="dataFolder">The data folder of a rollup that no process runs.</param>
@@ -178,7 +182,7 @@ public static class RollupBackup
         }
 
         string KeysIn(Func<Stream> open) =>
-            Encoding.UTF8.GetString(BackupArchive.Read(file, open, Files, [])[RollupKeys.FileName]);
+            Encoding.UTF8.GetString(BackupArchive.Read(file, open, password, Files, [])[RollupKeys.FileName]);
     }
 
     private static ulong WriteSignFrom(string dataFolder, ConsensusTiming timing, DateTimeOffset now, ulong atLeast)

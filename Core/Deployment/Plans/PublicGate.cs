@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Cloud.Deployment.Folders;
 using Cloud.Deployment.Governance;
 using Cloud.Execution.Processing;
 using Cloud.L1.Contracts;
@@ -201,7 +202,8 @@ internal static class PublicGate
         {
             yield return new(
                 "password",
-                "There is no password, so the rollup's keys would be stored unencrypted.",
+                Invariant($"There is no password of at least {PasswordSeal.LeastLength} characters, so whoever gets ")
+                    + "a copy of the folder or the archive could have the rollup's keys.",
                 $"Give the program that deploys {KeystoreFile.PasswordVariable} or --password-file.");
         }
 
@@ -252,7 +254,7 @@ internal sealed record OwnKeys(Address Prover, IReadOnlyCollection<Address> Othe
 
 /// <summary>What <see cref="PublicGate"/> must know of the program that deploys, and of its L1.</summary>
 /// <param name="L1ChainId">Decides whether L1 is public.</param>
-/// <param name="HasPassword">Whether the rollup's keys will be encrypted.</param>
+/// <param name="HasPassword">Whether the rollup's keys will be encrypted, with a long password.</param>
 /// <param name="Archive">The text of <c>--blobs</c>; null for none.</param>
 /// <param name="Keys">The node's keys as far as they exist, and the payer if it is known.</param>
 /// <param name="IsCouncilKey">Whether the plan has a council that is no contract.</param>

@@ -65,8 +65,6 @@ public sealed class LostNodeTests : IAsyncLifetime, IDisposable
             new() { Execution = _safe.L1.Address, SecondsPerSlot = 1, RetentionSlots = BlobRetention }, _token);
         _safe.Variables["PRECONF_L1_BEACON"] = $"{beacon.Address}";
         await _safe.OutputAsync([.. Deploy, _archive.Address, "--longest-rest", "1h"]);
-        string backup = Path.Combine(_safe.Folder, "backup.tar.gz");
-        await _safe.OutputAsync("backup", backup, "--data", Data);
         await StartWithProversAsync(0);
         await _safe.KeystoreOfAsync(User);
         _safe.Variables[PayerVariable] = User.PrivateKey;
@@ -78,6 +76,9 @@ public sealed class LostNodeTests : IAsyncLifetime, IDisposable
         await PassAsync(TimeSpan.FromSeconds(BlobRetention));
         await LockAndKillAsync();
         Directory.Delete(Data, recursive: true);
+
+        // Nobody has taken a backup.
+        string backup = Assert.Single(Directory.GetFiles(Path.Combine(_archive.Address, "backups")));
         await _safe.OutputAsync("restore", backup, "--data", Data);
         await StartNodeAsync();
         await UntilProvenAsync();

@@ -96,7 +96,7 @@ public sealed class BackupArchiveTests : IDisposable
     private string[] Read(byte[] archive)
     {
         File.WriteAllBytes(_file, archive);
-        Dictionary<string, byte[]> files = BackupArchive.Read(_file, ["keys", "rollup"], "extra");
+        Dictionary<string, byte[]> files = BackupArchive.Read(_file, null, ["keys", "rollup"], "extra");
         return [.. files.Values.Select(content => Encoding.UTF8.GetString(content)).Order(StringComparer.Ordinal)];
     }
 
