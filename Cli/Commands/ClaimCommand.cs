@@ -35,18 +35,20 @@ internal static class ClaimCommand
         {
             Description = "Wait until the chain has ended, and the withdrawals in flight are paid",
         };
+        Option<bool> yes = new("--yes") { Description = "End a chain on a public L1 without asking" };
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "claim",
             "Pays out an account's balance on L1 after the chain has ended, refunds deposits that never reached the "
                 + "L2, and pays its withdrawals in flight. Ends the chain first if no proof has arrived for the "
-                + "deployment's close delay, or if it has not gone on after a veto. It announces the end, and the "
-                + "provers get some hours for a proof. The last state is rebuilt from L1 "
+                + "deployment's close delay, or if it has not gone on after a veto. On a public L1 it asks "
+                + "before that. The last state is rebuilt from L1 "
                 + "and blobs; the data folder needs only the two files of cloud fetch. The account's key comes from "
                 + $"--keystore or {L1Options.PayerVariable}. Exit code 1: the chain goes on; 2: nothing could be "
                 + "done.")
         {
-            payer.L1, beacon, archive, data, snapshot, to, token, redirect, wait, payer.Keystore, payer.Password, json,
+            payer.L1, beacon, archive, data, snapshot, to, token, redirect, wait, yes, payer.Keystore, payer.Password,
+            json,
         };
         command.SetAction(async (arguments, cancellationToken) =>
         {
@@ -107,8 +109,8 @@ internal static class ClaimCommand
                 return unknown.Report(terminal);
             }
 
-            if (await ChainEnding.EndAsync(session, arguments.GetValue(wait), cancellationToken).ConfigureAwait(false)
-                is { } refusal)
+            (bool waits, bool isMeant) = (arguments.GetValue(wait), arguments.GetValue(yes));
+            if (await ChainEnding.EndAsync(session, waits, isMeant, cancellationToken) is { } refusal)
             {
                 return refusal.Report(terminal);
             }
@@ -143,7 +145,7 @@ internal static class ClaimCommand
 
             ClaimWithdrawals withdrawals = new(session, portal, last)
             {
-                Waits = arguments.GetValue(wait),
+                Waits = waits,
                 RedirectTo = arguments.GetValue(redirect),
             };
             return await new ClaimRun(session, portal, last, pair, receiver)

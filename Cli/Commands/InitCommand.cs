@@ -65,7 +65,7 @@ internal static class InitCommand
         Address? payer = string.IsNullOrEmpty(Environment.GetEnvironmentVariable(L1Options.PayerVariable))
             ? NewKey(keys, site.PayerKey)
             : null;
-        if (Check(terminal, site) is not { } plan || ReadPassword(terminal, site) is not { } password)
+        if (ReadPassword(terminal, site) is not { } password || Check(terminal, site, password) is not { } plan)
         {
             return ExitCode.Unusable;
         }
@@ -164,7 +164,7 @@ internal static class InitCommand
     }
 
     /// <summary>Applies the gate as far as it needs no L1; null after its points were reported.</summary>
-    private static RollupPlan? Check(Terminal terminal, Site site)
+    private static RollupPlan? Check(Terminal terminal, Site site, string password)
     {
         ulong l1ChainId = (ulong)((L1Network?)site.Description["network"] ?? L1Network.Mainnet);
         RollupPlan plan = site.Description.ToPlan().For(l1ChainId);
@@ -175,7 +175,8 @@ internal static class InitCommand
 
         // A name that is none fails here, before anything is written.
         _ = site.Name;
-        List<OpenPoint> open = [.. PublicGate.Check(plan, new(l1ChainId, true, site.Archive, OwnKeys.None, false))];
+        Deployer deployer = new(l1ChainId, PasswordSeal.IsLong(password), site.Archive, OwnKeys.None, false);
+        List<OpenPoint> open = [.. PublicGate.Check(plan, deployer)];
         open.ForEach(point => terminal.Fail(point.What, point.Remedy));
         return open.Count == 0 ? plan : null;
     }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Cloud.Cli.CommandLine;
@@ -131,19 +132,22 @@ internal sealed class ScheduleCommand(Terminal terminal, bool byCouncil)
         };
         Option<int?> threshold = new("--threshold")
         {
-            Description = "How many provers a proof needs (default: more than half)",
+            Description = "How many provers a proof needs (default: more than half; a pair has no default)",
             CustomParser = static result => OptionValues.Number(result, 1, int.MaxValue),
         };
         SecondProverOptions second = new();
-        return Form(
-            name,
-            description,
-            arguments => change(ProverSet.Of(
-                [.. arguments.GetRequiredValue(provers)],
-                arguments.GetValue(threshold),
-                second.ProversIn(arguments),
-                second.ThresholdIn(arguments))),
-            [provers, threshold, .. second.All]);
+        return Form(name, description, Read, [provers, threshold, .. second.All]);
+
+        Checked<GovernedChange> Read(ParseResult arguments)
+        {
+            ImmutableArray<Address> first = [.. arguments.GetRequiredValue(provers)];
+            (int? ofFirst, int? ofSecond) = (arguments.GetValue(threshold), second.ThresholdIn(arguments));
+            return (first.Length, ofFirst) is (2, null) || (second.ProversIn(arguments).Length, ofSecond) is (2, null)
+                ? new Refusal(
+                    "more than half of a pair is both, so one outage would stop all proofs",
+                    "give --threshold or --second-threshold for each pair: 1 keeps a spare")
+                : change(ProverSet.Of(first, ofFirst, second.ProversIn(arguments), ofSecond));
+        }
     }
 
     private Command Term()

@@ -17,7 +17,10 @@ internal static class TransactionCommand
     {
         Argument<string> hash = new("hash") { Description = "The transaction's hash" };
         Option<string> url = CommonOptions.Url();
-        Option<FileInfo?> proof = new("--proof") { Description = "Write the proof of the highest status reached to this file" };
+        Option<FileInfo?> proof = new("--proof")
+        {
+            Description = "Write the proof of the highest status reached to this file; for locked, give --rung",
+        };
         Option<string?> rung = new("--rung") { Description = "The status to prove instead, such as locked" };
         Option<bool> json = CommonOptions.Json();
         Command command = new("tx", "Shows a transaction's status and, if it failed, the reason. Exit code 0: it is known; 1: it is not; 2: the gateway cannot be reached, or a bad argument.") { hash, url, proof, rung, json };

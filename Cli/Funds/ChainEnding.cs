@@ -4,20 +4,34 @@ using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
+using Cloud.Silo.Rollups;
 
 namespace Cloud.Cli.Funds;
 
 /// <summary>Ends a chain, after an announcement and its notice where the contract wants those.</summary>
 internal static class ChainEnding
 {
+    private const string Warning =
+        "A claim ends the chain for all users and for ever, and what its contracts hold is then lost.";
+
     /// <summary>Ends the chain where that is due.</summary>
     /// <param name="session">L1 and the paying key.</param>
     /// <param name="isPatient">Whether to wait for a notice of more than two minutes.</param>
+    /// <param name="isMeant">Whether to end a chain on a public L1 without asking.</param>
     /// <param name="token">Ends the wait.</param>
     /// <returns>A refusal where the chain goes on.</returns>
-    public static async Task<Refusal?> EndAsync(BridgeSession session, bool isPatient, CancellationToken token)
+    public static async Task<Refusal?> EndAsync(
+        BridgeSession session, bool isPatient, bool isMeant, CancellationToken token)
     {
         L1Call close = new(session.Rollup.Address, RollupAbi.Close, session.Account);
+        if (!isMeant && !RollupPlan.IsDevelopmentChain(session.Rollup.L1ChainId)
+            && await ObjectionAsync() is not { Name: "ChainClosed" or "ChainAlive" }
+            && session.Terminal.Ask($"{Warning} End it? [y/N]")?.ToUpperInvariant() is not ("Y" or "YES"))
+        {
+            return new Refusal(
+                $"nothing was sent. {Warning}", "make sure that you have the chain's blobs; answer yes, or give --yes");
+        }
+
         if (await ObjectionAsync() is { Name: "NotAnnounced" }
             && await SendAsync("the announcement of the chain's end", session.Rollup.Deployed.Contract.CloseNotice)
                 is { } failed

@@ -69,6 +69,7 @@ public sealed class GovernCommandTests(Anvil anvil) : IClassFixture<Anvil>
     {
         GovernanceState state = await (await StartAsync()).StateAsync();
         await RefusedAsync($"schedule provers --prover {Owner} --threshold 2", "threshold is 2");
+        await RefusedAsync($"schedule provers --prover {Owner} --prover {Anvil.Rich}", "of a pair is both");
         await RefusedAsync("schedule term challenge-period 1s", "would outlast the governance delay");
         await RefusedAsync("schedule term min-committee 2", "rule for minCommittee");
         await RefusedAsync("schedule fork osaka --at 2020-01-01T00:00Z", "is in the past");

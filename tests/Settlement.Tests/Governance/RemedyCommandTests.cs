@@ -94,6 +94,26 @@ public sealed class RemedyCommandTests(Anvil anvil) : IClassFixture<Anvil>
     }
 
     [Fact]
+    public async Task On_a_public_L1_a_claim_ends_the_chain_only_if_the_user_agrees()
+    {
+        await StartAsync(council: default);
+        Assert.True((await RollupOnL1.FindAsync(Chain.L1(anvil.Rpc), _rollup.Address, null, Cancel))
+            .TryGet(out RollupOnL1? local, out _));
+        await _rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []));
+        await anvil.GoToAsync((await anvil.HeadAsync()).Timestamp + (ulong)TimeSpan.FromDays(100).TotalSeconds);
+        await anvil.Rpc.CallAsync("anvil_mine", ["0x2000"], Cancel);
+        ulong block = (await anvil.HeadAsync()).Number;
+        Terminal nobody =
+            new(Spectre.Console.AnsiConsole.Console, TextWriter.Null, TextWriter.Null, TimeProvider.System);
+        IL1Signer key = ((KeyResult.Loaded)LocalSigner.Create(Anvil.RichKey)).Signer;
+        BridgeSession session = new(nobody, local with { L1ChainId = 1 }, null, key, IsJson: true, SkipsChecks: false);
+
+        Refusal? refusal = await ChainEnding.EndAsync(session, isPatient: false, isMeant: false, Cancel);
+        Assert.Contains("give --yes", refusal!.Remedy, StringComparison.Ordinal);
+        Assert.Equal(block, (await anvil.HeadAsync()).Number);
+    }
+
+    [Fact]
     public async Task The_owner_names_standby_and_council_and_a_seat_does_not_bring_an_ejected_key_back()
     {
         await StartAsync(council: default);
