@@ -1,3 +1,6 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json.Nodes;
 using Cloud.Deployment.Folders;
 using Cloud.Duties;
 using Cloud.Settlement.BlobStores;
@@ -34,13 +37,26 @@ internal sealed class ArchivedBackup(ArchiveStore store, string folder, RollupDe
             return;
         }
 
-        // A restored folder and an old copy get a new name, because they may lack keys that the former file has.
+        // A restored folder, and one with other keys, get a new name, because they may lack keys of the former file.
+        byte[] backup = RollupBackup.Read(folder);
         string rollup = Uri.EscapeDataString(new DirectoryInfo(folder).Name);
         ulong since = RollupBackup.SignFrom(folder);
-        string name = Invariant($"{Folder}/{rollup}-{deployment.Genesis.Rollup}-{deployment.Prover}-{since}.backup");
-        byte[] content = BackupArchive.Seal(RollupBackup.Read(folder), seal);
+        string name = Invariant($"{Folder}/{rollup}-{deployment.Genesis.Rollup}-{since}-{KeysOf(backup)}.backup");
+        byte[] content = BackupArchive.Seal(backup, seal);
         await store.WithinAsync(Patience, TimeProvider.System, ended => store.WriteAsync(name, content, ended), token)
             .ConfigureAwait(false);
         _copied = changed;
+    }
+
+    /// <summary>A short hash of the rollup's keys and the sponsor's, as they are stored.</summary>
+    private string KeysOf(byte[] backup)
+    {
+        Dictionary<string, byte[]> files = BackupArchive.Read(
+            folder, () => new MemoryStream(backup), null, [RollupKeys.FileName], [RollupBackup.TenantsFile]);
+        JsonNode? sponsor = files.TryGetValue(RollupBackup.TenantsFile, out byte[]? tenants)
+            ? JsonNode.Parse(tenants)?["sponsor"]?["state"]?["secret"]
+            : null;
+        byte[] hash = SHA256.HashData([.. files[RollupKeys.FileName], .. Encoding.UTF8.GetBytes($"{sponsor}")]);
+        return Convert.ToHexStringLower(hash, 0, 4);
     }
 }

@@ -72,6 +72,10 @@ public sealed class BackupFileTests : IDisposable
         await CopierOf(restored).CopyAsync(_token);
         Assert.Equal(2, Directory.GetFiles(backups).Length);
 
+        await File.WriteAllTextAsync(Path.Combine(bakery, RollupKeys.FileName), "{", _token);
+        await CopierOf(bakery).CopyAsync(_token);
+        Assert.Equal(3, Directory.GetFiles(backups).Length);
+
         ArchivedBackup CopierOf(string folder) => new(
             new FolderStore(Path.Combine(_folder, "archive")), folder, RollupDeployment.Load(folder)!, new(Password));
     }
