@@ -4,12 +4,16 @@ namespace Cloud.Execution.Building;
 /// <remarks>
 /// A chunk may have only so many flashblocks, and each costs every replica a state root however few transactions it
 /// has. Each flashblock therefore uses up some time, and more with each of its transactions. While that is less than
-/// the time that passes, none waits: with a spacing of 2 ms, up to about 450 transactions a second.
+/// the time that passes, none waits. Under load there are at most 100 a second.
 /// </remarks>
 /// <param name="spacing">Shortest average time between flashblocks; zero if none closes early.</param>
 /// <param name="time">The clock.</param>
 internal sealed class FlashblockPace(TimeSpan spacing, TimeProvider time)
 {
+    // With so many transactions a flashblock shows load. It keeps showing it from 300 transactions a second on.
+    private const int Loaded = 3;
+
+    private static readonly TimeSpan LeastUnderLoad = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan PerTransaction = TimeSpan.FromMicroseconds(250);
     private static readonly TimeSpan MostForTransactions = TimeSpan.FromMilliseconds(20);
 
@@ -31,7 +35,8 @@ internal sealed class FlashblockPace(TimeSpan spacing, TimeProvider time)
     internal void Closing(int transactions)
     {
         long now = time.GetElapsedTime(_begun).Ticks;
-        _forTransactions = new TimeSpan(Math.Min(transactions * PerTransaction.Ticks, MostForTransactions.Ticks));
+        long least = transactions < Loaded ? 0 : (LeastUnderLoad - spacing).Ticks;
+        _forTransactions = new(Math.Clamp(transactions * PerTransaction.Ticks, least, MostForTransactions.Ticks));
         _due = new TimeSpan(Math.Clamp(_due.Ticks, now - MostSaved.Ticks, now + ChunkBuilder.ShortestWait.Ticks))
             + Longest;
     }

@@ -30,7 +30,7 @@ public sealed class FlashblockPaceTests
 
     [Theory]
     [InlineData(100, 100, 100)]
-    [InlineData(1_000, 145, 160)]
+    [InlineData(1_000, 100, 110)]
     [InlineData(10_000, 39, 50)]
     public void The_more_transactions_come_the_fewer_flashblocks_show_them(int eachSecond, int least, int most)
     {
