@@ -57,6 +57,11 @@ const parts = {
       source: 'https://git.openldap.org/openldap/openldap',
       texts: [text(`${lmdb}/COPYRIGHT`), text(`${lmdb}/LICENSE`)],
     },
+    {
+      title: 'RocksDB (librocksdb.so), from the NuGet package RocksDB',
+      source: 'https://github.com/facebook/rocksdb',
+      texts: terms('Apache-2.0', 'Copyright (c) 2011-present, Facebook, Inc., and the LevelDB Authors'),
+    },
   ],
   L1: () => [openZeppelin("the rollup's contracts")],
   Legacy: () => [openZeppelin("the contracts of older rollups")],

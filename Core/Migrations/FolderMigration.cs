@@ -27,6 +27,7 @@ internal sealed class FolderMigration(string folder, Action<string>? say = null)
     /// <summary>In order: each may rely on those before it.</summary>
     internal static ImmutableArray<IMigrationStep> Steps { get; } =
     [
+        new StateStep(),
         new GrainKeysStep(),
         new ChecksumsStep(),
         new VotesStep(),
@@ -61,8 +62,9 @@ internal sealed class FolderMigration(string folder, Action<string>? say = null)
                 "Delete it if no newer release has used the folder. The next start writes it again.");
         }
 
+        // A state that was copied in would open as an empty one, where other old stores are refused.
         return number <= StoredFormat.Number
-            ? number == StoredFormat.Number && !isUnfinished
+            ? number == StoredFormat.Number && !isUnfinished && !new StateStep().FindDue(folder).Any()
             : throw new StorageException(
                 StorageFault.VersionMismatch,
                 NumberFile,

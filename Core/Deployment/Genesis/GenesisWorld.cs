@@ -25,17 +25,5 @@ public static class GenesisWorld
     /// <summary>The state root of block 0.</summary>
     /// <param name="genesis">The rollup.</param>
     /// <returns>The root.</returns>
-    public static Hash256 RootOf(GenesisConfig genesis)
-    {
-        string folder = Directory.CreateTempSubdirectory("preconf-genesis-").FullName;
-        try
-        {
-            using WorldState world = WorldState.Open(folder, new WorldStateOptions { MapSize = 64 << 20 });
-            return Fill(world, genesis);
-        }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
-        }
-    }
+    public static Hash256 RootOf(GenesisConfig genesis) => StateRoot.Of(GenesisBlock.ChangesOf(genesis));
 }

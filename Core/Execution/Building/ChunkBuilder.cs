@@ -63,7 +63,7 @@ public sealed partial class ChunkBuilder : IDisposable
         _plan = plan;
         _pool = pool;
         _time = time;
-        _execution = new ChunkExecution(plan.Parent, plan.Context, overlapRoot: true);
+        _execution = new ChunkExecution(plan.Parent, plan.Context);
         _slowGas = new SlowGasBudget(plan, _execution);
         _pace = new FlashblockPace(plan.FlashblockSpacing, time);
         if (runDeposits)

@@ -15,9 +15,6 @@ internal sealed partial class ChunkExecution : IDisposable
 {
     private const int MaxIdleRunners = 8;
 
-    // Fewer changed accounts and slots are not worth to be given to another thread: the nodes near the root are hashed again for each part.
-    private const int PartChanges = 256;
-
     private static readonly ConcurrentBag<BlockExecution> IdleRunners = [];
 
     private readonly IStateLayer _parent;
@@ -28,11 +25,9 @@ internal sealed partial class ChunkExecution : IDisposable
     private readonly AppendTrie<Receipt> _receiptTrie = new(static (receipt, writer) => receipt.WriteEnvelope(writer));
     private readonly byte[] _bloom = new byte[Bloom.Length];
     private readonly BlockExecution _runner;
-    private readonly bool _isRootOverlapped;
     private readonly PackedLength? _packed;
     private IStateLayer _layer;
     private IStateLayer _state;
-    private IStateExtension? _extension;
     private ChunkLimits _depositsUsed;
     private long _data;
     private long _signedBytes;
@@ -45,10 +40,8 @@ internal sealed partial class ChunkExecution : IDisposable
     /// <summary>Opens the block and runs the protocol's calls before the first transaction.</summary>
     /// <param name="parent">The state before.</param>
     /// <param name="context">The block.</param>
-    /// <param name="overlapRoot">Whether another thread computes the root of what is executed so far: quicker, for a little more work in total.</param>
-    public ChunkExecution(IStateLayer parent, ChunkContext context, bool overlapRoot = false)
+    public ChunkExecution(IStateLayer parent, ChunkContext context)
     {
-        _isRootOverlapped = overlapRoot;
         _parent = parent;
         _layer = parent;
         _state = parent;
@@ -125,11 +118,6 @@ internal sealed partial class ChunkExecution : IDisposable
             {
                 _signedBytes += transaction.Raw.Length;
             }
-
-            if (_isRootOverlapped && _runner.ChangeCount >= PartChanges)
-            {
-                HandOver();
-            }
         }
 
         return result;
@@ -138,7 +126,6 @@ internal sealed partial class ChunkExecution : IDisposable
     /// <summary>Repeats the block without a transaction that threw.</summary>
     public void Recover()
     {
-        LetGo();
         Open();
         for (int i = 0; i < _closed; i++)
         {
@@ -164,26 +151,13 @@ internal sealed partial class ChunkExecution : IDisposable
     /// <param name="transactionsRoot">Root of the transactions where the caller has computed it; null else.</param>
     public ChunkPrefix Close(Hash256? transactionsRoot = null)
     {
-        bool isLarge = _runner.ChangeCount >= PartChanges;
         StateChanges changes = _runner.TakeChanges();
         _isAnyLayered = true;
         _layeredAt = _runner.Mark;
         IStateLayer before = _layer;
-        if (_isRootOverlapped && isLarge)
-        {
-            _extension ??= _layer.TryBeginExtension();
-        }
-
-        // The tries of transactions and receipts take as long as a part of the state's: another thread does that one meanwhile.
-        _extension?.Add(changes, isLast: true);
         Hash256 transactions = transactionsRoot ?? AppendTransactions();
         Hash256 receipts = AppendReceipts();
-        if (_extension is { } extension)
-        {
-            _extension = null;
-            _layer = extension.Complete(out changes);
-        }
-        else if (changes.Accounts.Count > 0)
+        if (changes.Accounts.Count > 0)
         {
             _layer = _layer.Extend(changes);
         }
@@ -234,7 +208,6 @@ internal sealed partial class ChunkExecution : IDisposable
 
         _isDisposed = true;
         _packed?.Dispose();
-        LetGo();
         if (_isRunnerSound && IdleRunners.Count < MaxIdleRunners)
         {
             // Lets go of the parent's state, which could be large.
@@ -284,16 +257,6 @@ internal sealed partial class ChunkExecution : IDisposable
         return _receiptTrie.Root();
     }
 
-    /// <summary>Has another thread put what is executed so far into the trie, unless it is not done with the last part yet.</summary>
-    private void HandOver()
-    {
-        _extension ??= _layer.TryBeginExtension();
-        if (_extension is { IsIdle: true })
-        {
-            _extension.Add(_runner.TakeChanges());
-        }
-    }
-
     /// <summary>Lets go of the trie of a part that nothing will be put on any more: else a block would keep as many tries as it has parts.</summary>
     private void Supersede(IStateLayer before, IStateLayer now)
     {
@@ -301,20 +264,6 @@ internal sealed partial class ChunkExecution : IDisposable
         {
             before.Supersede();
         }
-    }
-
-    private void LetGo()
-    {
-        try
-        {
-            _extension?.Wait();
-        }
-        catch (Exception e) when (e is StateCorruptException or Cloud.Storage.StorageException)
-        {
-            // Nobody wants the result any more.
-        }
-
-        _extension = null;
     }
 
     private static void AddTo(ReadOnlySpan<byte> from, Span<byte> into)

@@ -21,9 +21,6 @@ public sealed class WorldStateLayer(StateLayer layer, ulong blockNumber) : IStat
             layer.TryExtend(changes, blockNumber) ?? throw new ForkDiscardedException(blockNumber), blockNumber);
 
     /// <inheritdoc/>
-    public IStateExtension TryBeginExtension() => new Extension(layer.BeginExtension(blockNumber), blockNumber);
-
-    /// <inheritdoc/>
     public void Supersede() => layer.DropTrie();
 
     /// <inheritdoc/>
@@ -44,16 +41,4 @@ public sealed class WorldStateLayer(StateLayer layer, ulong blockNumber) : IStat
     /// <summary>The layer behind a state; null for a state without a trie.</summary>
     internal static StateLayer? LayerOf(IStateReader? state) =>
         (state as WorldStateLayer)?.Layer ?? state as StateLayer;
-
-    private sealed class Extension(LayerExtension extension, ulong blockNumber) : IStateExtension
-    {
-        public bool IsIdle => extension.IsIdle;
-
-        public void Add(StateChanges changes, bool isLast) => extension.Add(changes, isLast);
-
-        public IStateLayer Complete(out StateChanges all) =>
-            new WorldStateLayer(extension.Complete(out all) ?? throw new ForkDiscardedException(blockNumber), blockNumber);
-
-        public void Wait() => extension.Wait();
-    }
 }

@@ -15,7 +15,7 @@ internal sealed class Rehearsal(WorldState world, TransactionPool pool, ulong ch
 {
     public Hash256 GetBlockHash(ulong number) => default;
 
-    /// <summary>Reads what the transaction reads, and the trie nodes above what it writes.</summary>
+    /// <summary>Reads what the transaction reads, and the ranges and branches above what it writes.</summary>
     internal void Run(BlockExecution runner, Transaction transaction, Address sender)
     {
         PoolHead head = pool.Head;
@@ -37,31 +37,20 @@ internal sealed class Rehearsal(WorldState world, TransactionPool pool, ulong ch
         // An idle reader must not keep a fork alive.
         runner.Open(EmptyState.Instance, runner.Rules, block);
         using DiskSnapshot disk = new(world.Disk);
+        Trie accounts = new(disk, default);
+        TrieNode? root = accounts.RootOf(disk.Extent.Head.StateRoot);
         foreach ((Address address, AccountChange change) in changes.Accounts)
         {
-            Hash256 account = StateKeys.OfAddress(in address);
-            Descend(disk, null, in account);
-            foreach ((UInt256 slot, _) in change.Storage ?? [])
+            if (accounts.Find(root, StateKeys.OfAddress(in address)) is { Value.IsEmpty: false } account
+                && change.Storage is { } slots)
             {
-                Descend(disk, account, StateKeys.OfSlot(in slot));
+                Trie trie = new(disk, account.Key);
+                TrieNode? storage = trie.RootOf(AccountRecord.FromStored(account.Value.Span).StorageRoot);
+                foreach (UInt256 slot in slots.Keys)
+                {
+                    _ = trie.Find(storage, StateKeys.OfSlot(in slot));
+                }
             }
-        }
-    }
-
-    /// <summary>Loads the branches on the way to a key. Its leaf is the record that the execution has read.</summary>
-    private static void Descend(DiskSnapshot disk, Hash256? owner, in Hash256 key)
-    {
-        NibblePath path = default;
-        while (disk.LoadBranch(owner, in path) is { } branch && TrieProver.Reaches(in key, branch, path.Length))
-        {
-            path = path.Append(branch.Prefix);
-            int nibble = NibblePath.NibbleAt(in key, path.Length);
-            if (branch.Child(nibble).Kind != TrieSlotKind.Branch)
-            {
-                return;
-            }
-
-            path = path.Append(nibble);
         }
     }
 }

@@ -143,9 +143,6 @@ public sealed partial class BlockExecution : IDisposable
     public TransactionResult ExecuteUnsigned(TransactionFields fields, in Address sender, Tracer? tracer = null) =>
         Execute(fields, sender, blobs: null, tracer, keepFailed: true, isUnsigned: true);
 
-    /// <summary>About how many accounts and slots <see cref="TakeChanges"/> would give.</summary>
-    internal int ChangeCount => _state.ChangeCount;
-
     /// <inheritdoc cref="JournaledState.Reader"/>
     internal IStateReader State => _state.Reader;
 

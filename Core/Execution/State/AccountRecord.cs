@@ -13,7 +13,7 @@ namespace Cloud.Execution.State;
 internal readonly record struct AccountRecord(Account Account, Hash256 StorageRoot)
 {
     /// <summary>Longest stored form in bytes.</summary>
-    public const int MaxStoredLength = 3 + 8 + 32 + 32 + 32;
+    private const int MaxStoredLength = 3 + 8 + 32 + 32 + 32;
 
     private const byte HasCode = 1;
     private const byte HasStorage = 2;
@@ -53,10 +53,10 @@ internal readonly record struct AccountRecord(Account Account, Hash256 StorageRo
             (flags & HasStorage) != 0 ? new Hash256(rest[..32]) : Keccak256.OfEmptyRlpString);
     }
 
-    /// <summary>Writes the form for the disk.</summary>
-    /// <returns>Bytes written.</returns>
-    public int WriteStored(Span<byte> destination)
+    /// <summary>The form for the disk.</summary>
+    public byte[] ToStored()
     {
+        Span<byte> destination = stackalloc byte[MaxStoredLength];
         bool hasCode = Account.CodeHash != Keccak256.OfEmpty;
         bool hasStorage = StorageRoot != Keccak256.OfEmptyRlpString;
         int nonceLength = LengthOf(Account.Nonce);
@@ -79,19 +79,7 @@ internal readonly record struct AccountRecord(Account Account, Hash256 StorageRo
             at += 32;
         }
 
-        return at;
-    }
-
-    /// <summary>Length of the RLP in bytes.</summary>
-    public int RlpLength
-    {
-        get
-        {
-            int nonceLength = LengthOf(Account.Nonce);
-            int balanceLength = Account.Balance.ByteLength;
-            return 2 + (nonceLength == 1 && Account.Nonce < 0x80 ? 1 : 1 + nonceLength)
-                + (balanceLength == 1 && Account.Balance.U0 < 0x80 ? 1 : 1 + balanceLength) + 66;
-        }
+        return destination[..at].ToArray();
     }
 
     /// <summary>Writes RLP [nonce, balance, storage root, code hash] (yellow paper section 4.1).</summary>
@@ -122,13 +110,6 @@ internal readonly record struct AccountRecord(Account Account, Hash256 StorageRo
         destination[0] = 0xf8;
         destination[1] = (byte)(at - 2);
         return at;
-    }
-
-    public byte[] ToRlp()
-    {
-        byte[] rlp = new byte[RlpLength];
-        WriteRlp(rlp);
-        return rlp;
     }
 
     private static int LengthOf(ulong value) => (64 - BitOperations.LeadingZeroCount(value) + 7) / 8;

@@ -4,133 +4,82 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.State;
 
-/// <summary>A trie of the history: the trie on disk with everything undone that changed since. Works on one snapshot of the disk, beside whoever writes.</summary>
-/// <param name="disk">One snapshot of the disk.</param>
-internal sealed class PastTrie(DiskSnapshot disk)
+/// <summary>The trie of an old block: the head's, with the old values of all keys that changed since.</summary>
+internal static class PastTrie
 {
-    /// <summary>Most accounts and slots to undo: so many take about a second.</summary>
+    /// <summary>Most keys, and most blocks, to undo for a proof: so many take a few seconds.</summary>
     private const int MaxChanges = 250_000;
 
-    /// <summary>The branches on disk that a restored trie does not have.</summary>
-    public StaleNodes Stale { get; } = new();
-
-    /// <summary>Restores the trie of a flattened block.</summary>
-    /// <param name="blockNumber">The block.</param>
-    /// <param name="stateRoot">Its root.</param>
-    /// <param name="owners">The hashed addresses whose storage is restored too.</param>
-    /// <returns>Null where the block has left the history, has another root, or is too many changes away.</returns>
-    public TrieSlot? Restore(ulong blockNumber, in Hash256 stateRoot, IEnumerable<Hash256> owners)
+    /// <summary>Restores the accounts of a block, and the storage of some.</summary>
+    /// <returns>Null where the history lacks the block with that root, or it is too many changes away.</returns>
+    public static TrieRoot? Restore(DiskSnapshot disk, ulong block, in Hash256 stateRoot, HashSet<Hash256> owners)
     {
-        if (disk.Head is not { } head || blockNumber < head.OldestBlock || blockNumber > head.BlockNumber || disk.RootOf(blockNumber) != stateRoot)
+        ulong head = disk.Extent.Head.BlockNumber;
+        if (disk.RootOf(block) != stateRoot || head - block > MaxChanges)
         {
             return null;
         }
 
-        if (head.BlockNumber - blockNumber > MaxChanges)
+        HashSet<LeafKey> changed = [];
+        for (ulong number = head; number > block && changed.Count <= MaxChanges; number--)
         {
-            // In an archive: each block is read, even where all change the same few accounts.
-            return null;
+            changed.UnionWith(disk.KeysOf(number).Where(key => key.Owner.IsZero || owners.Contains(key.Owner)));
         }
 
-        HashSet<Hash256> accounts = [];
-        Dictionary<Hash256, HashSet<Hash256>> changed =
-            owners.ToDictionary(static owner => owner, static _ => new HashSet<Hash256>());
-        int slots = 0;
-        for (ulong number = blockNumber + 1; number <= head.BlockNumber; number++)
-        {
-            slots += disk.CollectChanges(number, accounts, changed);
-            if (accounts.Count + slots > MaxChanges)
-            {
-                return null;
-            }
-        }
-
-        return Undo(blockNumber, accounts, changed);
+        return changed.Count > MaxChanges ? null : new TrieRoot(Undo(disk, block, changed, null));
     }
 
-    /// <summary>Restores a trie with all storage, on the way from the head down to a block of the history.</summary>
+    /// <summary>Fills a batch that undoes blocks, from the head down towards one of the history.</summary>
+    /// <param name="disk">The state.</param>
+    /// <param name="batch">Gets the changes.</param>
     /// <param name="target">The block.</param>
-    /// <param name="changes">It stops at the block with which so many accounts and slots are undone.</param>
-    /// <returns>The block that was reached, and its trie.</returns>
-    public (ulong Number, TrieSlot Root) StepBack(ulong target, int changes)
+    /// <param name="changes">It stops at the block with which so many keys are undone.</param>
+    /// <returns>The block that was reached, and its root.</returns>
+    public static (ulong Block, Hash256 Root) StepBack(DiskSnapshot disk, StateBatch batch, ulong target, int changes)
     {
-        Dictionary<Hash256, HashSet<Hash256>> changed = [];
-        ulong number = disk.Head!.Value.BlockNumber;
-        for (; number > target && changes > 0; number--)
+        HashSet<LeafKey> changed = [];
+        ulong block = disk.Extent.Head.BlockNumber;
+        for (; block > target && changes > 0; block--)
         {
-            HashSet<Hash256> accounts = [];
-            _ = disk.CollectChanges(number, accounts, []);
-            foreach (Hash256 account in accounts)
-            {
-                _ = changed.TryAdd(account, []);
-            }
-
-            changes -= 1 + accounts.Count + disk.CollectChanges(number, accounts, changed);
+            LeafKey[] keys = disk.KeysOf(block);
+            batch.DeleteBlock(disk.Extent.SegmentOf(block), block, keys);
+            changed.UnionWith(keys);
+            changes -= 1 + keys.Length;
         }
 
-        return (number, TrieUpdate.LoadRoot(disk, null, Undo(number, [.. changed.Keys], changed)));
+        return (block, Trie.HashOf(Undo(disk, block, changed, batch)));
     }
 
-    private TrieSlot Undo(ulong blockNumber, HashSet<Hash256> accounts, Dictionary<Hash256, HashSet<Hash256>> changed)
+    /// <exception cref="StateCorruptException">The old values do not give the block's root.</exception>
+    private static TrieNode? Undo(DiskSnapshot disk, ulong block, HashSet<LeafKey> changed, StateBatch? batch)
     {
-        TrieSlot root = new(TrieSlotKind.Unknown, null, disk.Head!.Value.StateRoot, isInline: false);
-        if (accounts.Count > 0)
+        StateHead head = disk.Extent.Head;
+        ILookup<Hash256, Leaf> old =
+            changed.ToLookup(static key => key.Owner, key => new Leaf(key.Key, disk.Read(block, in key)));
+        Dictionary<Hash256, TrieNode?> storage = [];
+        foreach (Hash256 owner in old.Select(static slots => slots.Key).Where(static owner => !owner.IsZero))
         {
-            Dictionary<Hash256, TrieNode?> storage =
-                changed.ToDictionary(static one => one.Key, one => StorageAt(blockNumber, one.Key, one.Value));
-            TrieItem[] items = ItemsOf(accounts);
-            AccountRecord?[] records = new AccountRecord?[items.Length];
-            for (int i = 0; i < items.Length; i++)
-            {
-                records[items[i].Index] = disk.AccountAt(blockNumber, in items[i].Key);
-            }
-
-            root = new TrieUpdate(disk, new PastAccounts(records, storage), null, Stale, alone: true)
-                .Apply(in root, items);
+            storage[owner] = With(
+                owner,
+                disk.Read(head.BlockNumber, new LeafKey(default, owner)) is [_, ..] account
+                    ? AccountRecord.FromStored(account).StorageRoot
+                    : Keccak256.OfEmptyRlpString);
         }
 
-        return root;
-    }
+        TrieNode? root = With(default, head.StateRoot);
+        batch?.PutTrie(default, root);
+        return Trie.HashOf(root) == disk.RootOf(block) ? root
+            : disk.RootOf(block) is null ? throw new StateUnavailableException(block, block + 1)
+            : throw new StateCorruptException($"The history does not give the state root of block {block}.");
 
-    private static TrieItem[] ItemsOf(HashSet<Hash256> keys)
-    {
-        TrieItem[] items = new TrieItem[keys.Count];
-        int count = 0;
-        foreach (Hash256 key in keys)
+        TrieNode? With(Hash256 owner, Hash256 present)
         {
-            items[count] = new TrieItem(in key, count);
-            count++;
+            Leaf[] leaves = owner.IsZero
+                ? [.. old[owner].Select(leaf => leaf with { Storage = storage.GetValueOrDefault(leaf.Key) })]
+                : [.. old[owner]];
+            Array.ForEach(leaves, leaf => batch?.PutLeaf(new LeafKey(owner, leaf.Key), leaf.Value.Span));
+            Trie trie = new(disk, owner);
+            return trie.With(trie.RootOf(in present), leaves);
         }
-
-        TrieUpdate.Sort(items);
-        return items;
-    }
-
-    /// <summary>The root node of an account's storage as it was; null where it had none, or has the same one on disk.</summary>
-    private TrieNode? StorageAt(ulong blockNumber, in Hash256 owner, HashSet<Hash256> changed)
-    {
-        if (changed.Count == 0)
-        {
-            return null;
-        }
-
-        TrieItem[] items = ItemsOf(changed);
-        UInt256[] values = new UInt256[items.Length];
-        for (int i = 0; i < items.Length; i++)
-        {
-            values[items[i].Index] = disk.SlotAt(blockNumber, in owner, in items[i].Key);
-        }
-
-        Hash256 present = disk.AccountNow(in owner)?.StorageRoot ?? Keccak256.OfEmptyRlpString;
-        TrieSlot root = new(TrieSlotKind.Unknown, null, in present, isInline: false);
-        return new TrieUpdate(disk, new StorageEditor(values), owner, Stale, alone: true).Apply(in root, items).Node;
-    }
-
-    /// <summary>Puts accounts back to what they were.</summary>
-    private sealed class PastAccounts(AccountRecord?[] records, Dictionary<Hash256, TrieNode?> storage) : ILeafEditor
-    {
-        public TrieLeaf? Edit(int index, in Hash256 key, TrieLeaf? old) => records[index] is not { } record ? null
-            : old is AccountLeaf leaf && leaf.ToRecord() == record ? old
-            : new AccountLeaf(in key, record.Account, ContractLeaf.Of(record.Account.CodeHash, record.StorageRoot, storage.GetValueOrDefault(key)));
     }
 }

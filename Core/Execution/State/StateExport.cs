@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using Cloud.Execution.State.Tries;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
@@ -7,8 +8,8 @@ namespace Cloud.Execution.State;
 
 /// <summary>Writes the state of a flattened block as parts for <see cref="StateImport"/>.</summary>
 /// <remarks>
-/// A part is a list of records: kind (1 byte), key (32), length (4, little-endian), value as it is on disk. No read
-/// transaction stays open, so the node can flatten blocks meanwhile.
+/// A part is a list of records: kind (1 byte), key (32), length (4, little-endian), value as it is on disk. No
+/// snapshot stays open, so the node can flatten blocks meanwhile.
 /// </remarks>
 internal static class StateExport
 {
@@ -17,9 +18,9 @@ internal static class StateExport
     internal static IEnumerable<byte[]> Parts(DiskState disk, ulong blockNumber, int partLength)
     {
         ArrayBufferWriter<byte> part = new();
-        foreach ((StateRecordKind kind, Hash256 key, byte[] value) in Records(disk, blockNumber))
+        foreach ((StateRecordKind kind, Hash256 key, ReadOnlyMemory<byte> value) in Records(disk, blockNumber))
         {
-            Write(part, kind, in key, value);
+            Write(part, kind, in key, value.Span);
             if (part.WrittenCount >= partLength)
             {
                 yield return part.WrittenSpan.ToArray();
@@ -33,30 +34,31 @@ internal static class StateExport
         }
     }
 
-    private static IEnumerable<(StateRecordKind, Hash256, byte[])> Records(DiskState disk, ulong blockNumber)
+    private static IEnumerable<(StateRecordKind, Hash256, ReadOnlyMemory<byte>)> Records(DiskState disk, ulong block)
     {
         HashSet<Hash256> codes = [Keccak256.OfEmpty];
-        foreach ((Hash256 key, byte[] stored) in disk.Scan(blockNumber, null))
+        foreach ((Hash256 key, ReadOnlyMemory<byte> stored, _) in disk.Scan(block, default))
         {
-            AccountRecord account = AccountRecord.FromStored(stored);
+            AccountRecord account = AccountRecord.FromStored(stored.Span);
             Hash256 code = account.Account.CodeHash;
             if (codes.Add(code))
             {
-                yield return (StateRecordKind.Code, code, disk.GetCode(in code).ToArray());
+                yield return (StateRecordKind.Code, code, disk.GetCode(in code));
             }
 
             yield return (StateRecordKind.Account, key, stored);
             if (account.StorageRoot != Keccak256.OfEmptyRlpString)
             {
-                foreach ((Hash256 slot, byte[] value) in disk.Scan(blockNumber, key))
+                foreach (Leaf slot in disk.Scan(block, key))
                 {
-                    yield return (StateRecordKind.Slot, slot, value);
+                    yield return (StateRecordKind.Slot, slot.Key, slot.Value);
                 }
             }
         }
     }
 
-    private static void Write(ArrayBufferWriter<byte> part, StateRecordKind kind, in Hash256 key, byte[] value)
+    private static void Write(
+        ArrayBufferWriter<byte> part, StateRecordKind kind, in Hash256 key, ReadOnlySpan<byte> value)
     {
         Span<byte> header = part.GetSpan(HeaderLength);
         header[0] = (byte)kind;

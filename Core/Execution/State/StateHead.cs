@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.State;
@@ -8,6 +9,9 @@ internal readonly record struct StateHead(ulong BlockNumber, Hash256 StateRoot, 
 {
     public const int Length = 8 + 32 + 32 + 8;
 
+    /// <summary>Of a state without any block.</summary>
+    public static StateHead Empty => new(0, Keccak256.OfEmptyRlpString, default, 0);
+
     public static StateHead Read(ReadOnlySpan<byte> stored) => stored.Length == Length
         ? new StateHead(
             BinaryPrimitives.ReadUInt64BigEndian(stored),
@@ -16,11 +20,13 @@ internal readonly record struct StateHead(ulong BlockNumber, Hash256 StateRoot, 
             BinaryPrimitives.ReadUInt64BigEndian(stored[72..]))
         : throw new StateCorruptException($"The record of the head has {stored.Length} bytes and needs {Length}.");
 
-    public void Write(Span<byte> destination)
+    public byte[] ToStored()
     {
+        Span<byte> destination = stackalloc byte[Length];
         BinaryPrimitives.WriteUInt64BigEndian(destination, BlockNumber);
         StateRoot.CopyTo(destination[8..]);
         BlockHash.CopyTo(destination[40..]);
         BinaryPrimitives.WriteUInt64BigEndian(destination[72..], OldestBlock);
+        return destination.ToArray();
     }
 }

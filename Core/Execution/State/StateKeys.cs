@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Cloud.Execution.State.Tries;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -8,12 +7,9 @@ namespace Cloud.Execution.State;
 /// <summary>Hashed keys of accounts and slots.</summary>
 internal static class StateKeys
 {
-    /// <summary>Length of a slot's key on disk: hashed address and hashed slot.</summary>
-    public const int SlotLength = 2 * Hash256.Length;
-
     public static Hash256 OfAddress(in Address address) => Keccak256.Hash(Address.AsSpan(in address));
 
-    /// <summary>Hashes keys eight at once, in the order in which they come.</summary>
+    /// <summary>Hashes keys eight at once.</summary>
     /// <param name="items">Filled with the keys, each with its place.</param>
     /// <param name="room">Memory of <see cref="Room"/> bytes to work in.</param>
     public ref struct Batch(Span<TrieItem> items, Span<byte> room)
@@ -36,8 +32,14 @@ internal static class StateKeys
             Add(bytes);
         }
 
-        /// <summary>Hashes what is left over.</summary>
-        public void Flush()
+        /// <summary>Hashes what is left over, and sorts the items by key.</summary>
+        public void Finish()
+        {
+            Flush();
+            _items.Sort();
+        }
+
+        private void Flush()
         {
             Span<int> lengths = stackalloc int[Keccak256Batch.MaxCount];
             lengths = lengths[.._count];
@@ -46,7 +48,7 @@ internal static class StateKeys
             Keccak256Batch.Hash(_messages, Keccak256.Rate, lengths, digests);
             for (int i = 0; i < _count; i++)
             {
-                _items[_done] = new TrieItem(in digests[i], _done);
+                _items[_done] = new TrieItem(digests[i], _done);
                 _done++;
             }
 
@@ -70,12 +72,4 @@ internal static class StateKeys
         slot.WriteBigEndian(bytes);
         return Keccak256.Hash(bytes);
     }
-
-    public static void WriteSlot(Span<byte> destination, in Hash256 account, in Hash256 slot)
-    {
-        account.CopyTo(destination);
-        slot.CopyTo(destination[Hash256.Length..]);
-    }
-
-    public static void WriteBlock(Span<byte> destination, ulong blockNumber) => BinaryPrimitives.WriteUInt64BigEndian(destination, blockNumber);
 }

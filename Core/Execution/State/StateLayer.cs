@@ -16,7 +16,8 @@ public sealed class StateLayer : IStateReader
     private TrieRoot? _trie;
     private bool _isPart;
 
-    internal StateLayer(WorldState world, ulong blockNumber, in Hash256 stateRoot, TrieRoot trie, LayerContent? content)
+    internal StateLayer(
+        WorldState world, ulong blockNumber, in Hash256 stateRoot, TrieRoot? trie, LayerContent? content)
     {
         _world = world;
         BlockNumber = blockNumber;
@@ -55,14 +56,6 @@ public sealed class StateLayer : IStateReader
         return _world.TryExtend(this, changes, blockNumber);
     }
 
-    /// <summary>Begins a layer on top whose changes come part by part.</summary>
-    /// <param name="blockNumber">As in <see cref="TryExtend"/>.</param>
-    internal LayerExtension BeginExtension(ulong blockNumber)
-    {
-        RequireFollows(blockNumber);
-        return new LayerExtension(_world, this, blockNumber);
-    }
-
     /// <summary>Joins parts of one block, such as the flashblocks of a chunk, into one layer.</summary>
     /// <param name="ancestor">The layer to stand on: an earlier part of the block, or the block before.</param>
     /// <returns>A layer with this one's state and the ancestor as its parent; null where the ancestor is none or the fork was discarded.</returns>
@@ -92,9 +85,9 @@ public sealed class StateLayer : IStateReader
             layer = content.Parent;
         }
 
-        bool found = _world.Disk.TryGetAccount(layer.ReadableBlock, StateKeys.OfAddress(in address), out AccountRecord record);
-        account = record.Account;
-        return found;
+        AccountRecord? record = _world.Disk.FindAccount(layer.ReadableBlock, in address);
+        account = record?.Account ?? default;
+        return record is not null;
     }
 
     /// <inheritdoc/>
@@ -128,7 +121,8 @@ public sealed class StateLayer : IStateReader
             layer = content.Parent;
         }
 
-        return _world.Disk.GetStorage(layer.ReadableBlock, StateKeys.OfAddress(in address), StateKeys.OfSlot(in key));
+        LeafKey slot = new(StateKeys.OfAddress(in address), StateKeys.OfSlot(in key));
+        return SlotValue.Read(_world.Disk.Read(layer.ReadableBlock, in slot));
     }
 
     /// <inheritdoc/>
@@ -148,9 +142,7 @@ public sealed class StateLayer : IStateReader
             layer = content.Parent;
         }
 
-        return _world.Disk.TryGetAccount(layer.ReadableBlock, StateKeys.OfAddress(in address), out AccountRecord record)
-            ? record.StorageRoot
-            : Keccak256.OfEmptyRlpString;
+        return _world.Disk.FindAccount(layer.ReadableBlock, in address)?.StorageRoot ?? Keccak256.OfEmptyRlpString;
     }
 
     /// <inheritdoc/>
@@ -200,9 +192,7 @@ public sealed class StateLayer : IStateReader
     {
         (Address owner, UInt256[] keys) = (address, slots.ToArray());
         return _world.TryProve(
-            this,
-            [StateKeys.OfAddress(in address)],
-            (source, root) => TrieProver.Prove(source, in root, StateRoot, in owner, keys));
+            this, [StateKeys.OfAddress(in address)], (disk, root) => TrieProver.Prove(disk, root, in owner, keys));
     }
 
     /// <summary>The trie nodes that an execution needs for some accounts and slots; null as for a proof.</summary>
@@ -211,7 +201,7 @@ public sealed class StateLayer : IStateReader
         Dictionary<Hash256, Hash256[]> keys = used.ToDictionary(
             static account => StateKeys.OfAddress(account.Key),
             static account => account.Value.Select(static slot => StateKeys.OfSlot(in slot)).ToArray());
-        return _world.TryProve(this, keys.Keys, (source, root) => new TrieWitness(source, keys).Collect(in root));
+        return _world.TryProve(this, [.. keys.Keys], (disk, root) => TrieProver.Witness(disk, root, keys));
     }
 
     /// <summary>Lets the disk answer from now on.</summary>

@@ -7,8 +7,8 @@ namespace Cloud.Execution.State;
 /// <summary>For an owner who writes blocks that may be taken back. It must be the only user of the state.</summary>
 public sealed partial class WorldState
 {
-    // LMDB keeps the memory of its largest commit. So many keys change some 40 MB of a large state's pages.
-    private const int ChangesOfCommit = 2_000;
+    // The nodes above so many keys take some 10 MB.
+    private const int ChangesOfCommit = 5_000;
 
     private StateHead? _settled;
 
@@ -21,7 +21,9 @@ public sealed partial class WorldState
         StateHead block = new(number, stateRoot, hash, 0);
         if (_settled != block)
         {
-            Disk.WriteSettled(block);
+            using StateBatch batch = new(Disk);
+            batch.Put(StateLayout.Settled, block.ToStored());
+            Disk.Commit(batch, null);
             _settled = block;
         }
     }
@@ -40,27 +42,19 @@ public sealed partial class WorldState
             while (_head.BlockNumber > number)
             {
                 token.ThrowIfCancellationRequested();
-                (StateHead head, TrieSlot root, StaleNodes stale) = StepBack(number, in hash);
-                Disk.Rewind(head, root, stale);
+                using DiskSnapshot snapshot = new(Disk);
+                using StateBatch batch = new(Disk);
+                (ulong block, Hash256 root) = PastTrie.StepBack(snapshot, batch, number, ChangesOfCommit);
+                StateHead head = new(block, root, block == number ? hash : default, OldestBlock);
+                Disk.Commit(batch, snapshot.Extent.RewoundTo(head));
                 _head = head;
                 _flattened.DropTrie();
-                _flattened = new(this, head.BlockNumber, head.StateRoot, new TrieRoot(VerifiedRoot()), content: null);
+                _flattened = new(this, block, in root, new TrieRoot(null), content: null);
             }
         }
         catch (StateCorruptException damage)
         {
-            throw StorageDamage.Report(Disk.Environment.Directory, damage.Rule, StorageRemedy.Rebuild);
+            throw Report(damage);
         }
-    }
-
-    private (StateHead Head, TrieSlot Root, StaleNodes Stale) StepBack(ulong target, in Hash256 hash)
-    {
-        using DiskSnapshot snapshot = new(Disk);
-        PastTrie past = new(snapshot);
-        (ulong number, TrieSlot root) = past.StepBack(target, ChangesOfCommit);
-        StateHead head = new(number, TrieEncoding.RootOf(in root), number == target ? hash : default, OldestBlock);
-        return head.StateRoot == snapshot.RootOf(number)
-            ? (head, root, past.Stale)
-            : throw new StateCorruptException($"The history does not give the state root of block {number}.");
     }
 }

@@ -1,8 +1,6 @@
-using System.Buffers;
 using Cloud.Execution.State.Tries;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Storage.Lmdb;
+using Cloud.Storage;
 
 namespace Cloud.Execution.State;
 
@@ -12,8 +10,6 @@ namespace Cloud.Execution.State;
 /// </summary>
 public sealed partial class WorldState : IDisposable
 {
-    private const string Format = "preconf-state/1";
-
     private readonly WorldStateOptions _options;
     private readonly Lock _flattening = new();
     private readonly Lock _chain = new();
@@ -28,14 +24,12 @@ public sealed partial class WorldState : IDisposable
     {
         Disk = disk;
         _options = options;
-        StateHead? head = disk.ReadHead();
-        _isNew = head is null;
-        _head = head ?? new StateHead(0, Keccak256.OfEmptyRlpString, default, 0);
-        _settled = disk.ReadSettled();
-
-        // The owner of a folder that is only read may flatten between the reads of head and root.
-        TrieSlot root = options.IsReadOnly ? default : VerifiedRoot();
-        _flattened = new StateLayer(this, _head.BlockNumber, _head.StateRoot, new TrieRoot(in root), content: null);
+        _isNew = disk.Extent is null;
+        _head = disk.Extent?.Head ?? StateHead.Empty;
+        _settled = disk.Store.Get(StateLayout.Rest, StateLayout.Settled) is { } block ? StateHead.Read(block) : null;
+        using DiskSnapshot snapshot = new(disk);
+        TrieRoot root = new(new Trie(snapshot, default).RootOf(_head.StateRoot));
+        _flattened = new StateLayer(this, _head.BlockNumber, _head.StateRoot, root, content: null);
     }
 
     /// <summary>The layer of the last flattened block: what forks are opened on after a start. Without any block: number 0 and the empty root.</summary>
@@ -76,30 +70,19 @@ public sealed partial class WorldState : IDisposable
     /// <summary>A block that stays in the history however old it gets; null for none.</summary>
     internal ulong? PinnedBlock { get; set; }
 
-    /// <summary>How many accounts the last layer that was made in parts has: the next one will have about as many.</summary>
-    internal int ExpectedAccounts { get; set; }
-
     /// <summary>Opens a folder, and makes it where there is none.</summary>
     /// <param name="directory">The folder.</param>
     /// <param name="options">How.</param>
     /// <returns>The state at the last flattened block, whatever ended the process before.</returns>
-    /// <exception cref="Cloud.Storage.StorageException">The folder is in use, or damaged, or of another format.</exception>
+    /// <exception cref="StorageException">The folder is in use, or damaged, or of another format.</exception>
     /// <exception cref="StateCorruptException">What is stored does not have the root that it should.</exception>
     public static WorldState Open(string directory, WorldStateOptions options)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(options.HistoryBlocks, WorldStateOptions.MinHistoryBlocks);
-        DiskState disk = OpenDisk(directory, options);
+        DiskState disk = new(directory, options);
         try
         {
-            WorldState world = new(disk, options);
-            if (!options.IsReadOnly && !disk.IsVerified)
-            {
-                // Checksums that a migration has added would vouch for older damage too.
-                world.Verify();
-                disk.Environment.Write(disk.PutVerified);
-            }
-
-            return world;
+            return new WorldState(disk, options);
         }
         catch (Exception failure)
         {
@@ -119,14 +102,14 @@ public sealed partial class WorldState : IDisposable
 
     /// <summary>Reads what <see cref="StateImport.SetOrigin"/> has stored.</summary>
     /// <returns>Null for a state that was not imported.</returns>
-    public byte[]? ReadOrigin() => Disk.ReadOrigin();
+    public byte[]? ReadOrigin() => Disk.Store.Get(StateLayout.Rest, StateLayout.Origin);
 
-    /// <summary>Moves the disk to a layer's block in one transaction. Forks that do not contain it are discarded; layers above it stay as they are.</summary>
+    /// <summary>Moves the disk to a layer's block in one commit. Forks without that block are discarded.</summary>
     /// <param name="layer">The last part of a block.</param>
     /// <param name="blockHash">The block's hash, to be found after a restart.</param>
     /// <returns>False where the layer does not stand on the flattened block: another fork was flattened, or it is on disk already.</returns>
     /// <exception cref="ArgumentException">The layer is a further part of the flattened block, or not the last part of its own.</exception>
-    /// <exception cref="Cloud.Storage.StorageException">Nothing was written; the state is as before.</exception>
+    /// <exception cref="StorageException">The state is as before, or at the layer.</exception>
     public bool TryFlatten(StateLayer layer, in Hash256 blockHash)
     {
         lock (_flattening)
@@ -150,24 +133,20 @@ public sealed partial class WorldState : IDisposable
                 throw new ArgumentException($"Block {Flattened.BlockNumber} was flattened before its last part.", nameof(layer));
             }
 
-            if (layer.Trie is not { Slot: { } root })
+            if (layer.Trie is not { } trie)
             {
                 throw new ArgumentException($"Block {layer.BlockNumber} has a later part than this one.", nameof(layer));
             }
 
-            StateHead head = new(layer.BlockNumber, layer.StateRoot, blockHash, 0);
-            List<TrieBranch> written = Write(layers, head, root);
-            foreach (TrieBranch branch in written)
-            {
-                branch.Persisted = true;
-            }
-
+            StateHead head = new(layer.BlockNumber, layer.StateRoot, blockHash, layer.BlockNumber);
+            ulong? first = Disk.Extent?.Segments[0];
+            Write(layers, head, trie.Node);
             lock (_chain)
             {
                 StateLayer before = _flattened;
                 Volatile.Write(ref _flattened, layer);
                 _isNew = false;
-                _head = Disk.ReadHead() ?? head;
+                _head = Disk.Extent!.Head;
                 for (int i = 0; i < layers.Count; i++)
                 {
                     bool last = i == layers.Count - 1;
@@ -178,7 +157,11 @@ public sealed partial class WorldState : IDisposable
                 _next = null;
             }
 
-            NodeCache.Trim(root.Node, _options.MaxCachedNodes);
+            if (Disk.Extent.Segments[0] > first)
+            {
+                Disk.Store.DeleteFilesBelow(StateLayout.History, StateLayout.StartOf(Disk.Extent.Segments[0]));
+            }
+
             return true;
         }
     }
@@ -189,120 +172,31 @@ public sealed partial class WorldState : IDisposable
     /// <returns>False where the block is not flattened, or is older than the history.</returns>
     public bool TryGetSnapshot(ulong blockNumber, out IStateReader? view)
     {
-        StateHead head;
-        lock (_chain)
-        {
-            head = _head;
-        }
-
-        if (blockNumber < head.OldestBlock || blockNumber > head.BlockNumber || !Disk.TryReadBlock(blockNumber, out Hash256 root, out _))
-        {
-            view = null;
-            return false;
-        }
-
-        TrieSlot none = default;
-        view = new StateLayer(this, blockNumber, in root, new TrieRoot(in none), content: null);
-        return true;
+        using DiskSnapshot snapshot = new(Disk);
+        view = blockNumber <= Flattened.BlockNumber && snapshot.RootOf(blockNumber) is { } root
+            ? new StateLayer(this, blockNumber, in root, trie: null, content: null)
+            : null;
+        return view is not null;
     }
 
-    /// <summary>Computes the flattened block's root from all accounts and slots, and compares it. Reads everything: slow.</summary>
-    /// <exception cref="StateCorruptException">It is another one.</exception>
-    public void Verify()
-    {
-        lock (_flattening)
-        {
-            Hash256 computed = Disk.ComputeRoot();
-            if (computed != Flattened.StateRoot)
-            {
-                throw new StateCorruptException($"The accounts of block {Flattened.BlockNumber} have the root {computed}, and it should be {Flattened.StateRoot}.");
-            }
-        }
-    }
+    /// <summary>Compares all accounts, slots and code with the flattened block's root. Slow.</summary>
+    /// <exception cref="StateCorruptException">They do not fit.</exception>
+    public void Verify() => StateCheck.Run(Disk);
 
     /// <summary>Closes the files. Nobody may use a layer any more.</summary>
     public void Dispose() => Disk.Dispose();
 
-    internal static DiskState OpenDisk(string directory, WorldStateOptions options)
-    {
-        LmdbEnvironment environment = LmdbEnvironment.Open(
-            directory,
-            new LmdbOptions
-            {
-                Format = Format,
-                HasChecksums = true,
-                IsReadOnly = options.IsReadOnly,
-                SyncMode = options.SyncMode,
-                MapSize = options.MapSize,
-                Remedy = Storage.StorageRemedy.Rebuild,
-            });
-        try
-        {
-            return new DiskState(environment);
-        }
-        catch
-        {
-            environment.Dispose();
-            throw;
-        }
-    }
+    /// <summary>Reads every record, those of the history too, and so verifies all checksums.</summary>
+    /// <returns>The number of records.</returns>
+    internal long CheckRecords() => Disk.Store.CheckRecords();
 
     internal StateLayer? TryExtend(StateLayer parent, StateChanges changes, ulong blockNumber)
     {
-        if (parent.Trie is not { } trie)
+        if (TryUseTrie(parent, (disk, root) => new StateUpdate(disk, root, changes)) is not { } made)
         {
             return null;
         }
 
-        TrieSlot root = trie.Slot;
-        return TryApply(parent, ref root, changes, alone: false) is { } update ? TryStack(parent, blockNumber, in root, update) : null;
-    }
-
-    /// <summary>Puts changes into a trie.</summary>
-    /// <param name="ground">The layer whose fork the trie belongs to.</param>
-    /// <param name="root">The trie, which gets replaced.</param>
-    /// <param name="changes">What changes.</param>
-    /// <param name="alone">Whether to leave other processors alone.</param>
-    /// <param name="maker">Who may change the nodes that it has made before; null where the old trie has to stay as it is.</param>
-    /// <returns>What was done; null where the fork was discarded.</returns>
-    internal LayerUpdate? TryApply(StateLayer ground, ref TrieSlot root, StateChanges changes, bool alone, object? maker = null)
-    {
-        using KeyedChanges keyed = new(changes);
-        Hash256[] roots = ArrayPool<Hash256>.Shared.Rent(keyed.Count);
-        StaleNodes stale = new();
-        try
-        {
-            root = new TrieUpdate(Disk, new AccountEditor(Disk, keyed, roots, stale, alone, maker), null, stale, alone, maker).Apply(in root, keyed.Items);
-        }
-        catch (Exception e) when (IsMissingNode(e) && IsDiscarded(ground))
-        {
-            // Another fork was flattened meanwhile, and took this one's nodes away.
-            return null;
-        }
-        catch (Exception e) when (IsMissingNode(e))
-        {
-            string rule = (e.GetBaseException() as StateCorruptException)?.Rule ?? "Trie nodes are missing.";
-            throw Storage.StorageDamage.Report(Disk.Environment.Directory, rule, Storage.StorageRemedy.Rebuild);
-        }
-
-        Dictionary<Address, Hash256> storageRoots = [];
-        Hash256 empty = Keccak256.OfEmptyRlpString;
-        for (int place = 0; place < keyed.Count; place++)
-        {
-            (Address address, AccountChange change) = keyed.Accounts[place];
-            if (change.Storage is { Count: > 0 } || change.StorageCleared || change.After is null || roots[place] != empty)
-            {
-                storageRoots.Add(address, roots[place]);
-            }
-        }
-
-        ArrayPool<Hash256>.Shared.Return(roots);
-        return new LayerUpdate(changes, storageRoots, stale);
-    }
-
-    /// <summary>Makes the layer of changes that are in the trie.</summary>
-    internal StateLayer? TryStack(StateLayer parent, ulong blockNumber, in TrieSlot root, LayerUpdate update)
-    {
         lock (_chain)
         {
             if (BaseOf(parent) is not { } ground)
@@ -311,9 +205,13 @@ public sealed partial class WorldState : IDisposable
             }
 
             // The parts of a block share a filter: to the earlier ones it says "may be" a little more often.
-            LayerFilter filter = parent.BlockNumber == blockNumber && parent.Content is { } part && ReferenceEquals(part.Base, ground) ? part.Filter : FilterOn(parent, ground);
-            AddTo(filter, update.Changes);
-            return new StateLayer(this, blockNumber, TrieEncoding.RootOf(in root), new TrieRoot(in root), new LayerContent(parent, ground, update, filter));
+            LayerFilter filter =
+                parent.BlockNumber == blockNumber && parent.Content is { } part && ReferenceEquals(part.Base, ground)
+                    ? part.Filter
+                    : FilterOn(parent, ground);
+            AddTo(filter, changes);
+            LayerContent content = new(parent, ground, new LayerUpdate(changes, made.StorageRoots), filter);
+            return new StateLayer(this, blockNumber, Trie.HashOf(made.Root), new TrieRoot(made.Root), content);
         }
     }
 
@@ -338,12 +236,7 @@ public sealed partial class WorldState : IDisposable
         }
 
         contents.Reverse();
-        LayerMerge merge = new();
-        foreach (LayerContent content in contents)
-        {
-            merge.Add(content.Update);
-        }
-
+        LayerUpdate merge = LayerUpdate.Join(contents.Select(static content => content.Update));
         lock (_chain)
         {
             if (BaseOf(ancestor) is not { } ground)
@@ -353,25 +246,69 @@ public sealed partial class WorldState : IDisposable
 
             LayerFilter filter = FilterOn(ancestor, ground);
             AddTo(filter, merge.Changes);
-            return new StateLayer(this, layer.BlockNumber, layer.StateRoot, trie, new LayerContent(ancestor, ground, merge.ToUpdate(), filter));
+            LayerContent joined = new(ancestor, ground, merge, filter);
+            return new StateLayer(this, layer.BlockNumber, layer.StateRoot, trie, joined);
         }
     }
 
-    internal T? TryProve<T>(StateLayer layer, IEnumerable<Hash256> owners, Func<INodeSource, TrieSlot, T> prove)
+    /// <summary>Proves something in a layer's trie, which the history gives where the layer has none.</summary>
+    /// <param name="layer">The layer.</param>
+    /// <param name="owners">The hashed addresses whose storage is needed.</param>
+    /// <param name="prove">Gets the disk and the accounts.</param>
+    internal T? TryProve<T>(StateLayer layer, HashSet<Hash256> owners, Func<DiskSnapshot, TrieNode?, T> prove)
         where T : class
     {
-        if (ProveInMemory(layer, prove) is { } proof)
+        if (TryUseTrie(layer, prove) is { } proof)
         {
             return proof;
         }
 
-        using DiskSnapshot snapshot = new(Disk);
-        return new PastTrie(snapshot).Restore(layer.BlockNumber, layer.StateRoot, owners) is { } root
-            ? prove(snapshot, root)
-            : null;
+        try
+        {
+            using DiskSnapshot snapshot = new(Disk);
+            return PastTrie.Restore(snapshot, layer.BlockNumber, layer.StateRoot, owners) is { } trie
+                ? prove(snapshot, trie.Node)
+                : null;
+        }
+        catch (StateUnavailableException)
+        {
+            return null;
+        }
+        catch (StateCorruptException damage)
+        {
+            throw Report(damage);
+        }
     }
 
-    private List<TrieBranch> Write(List<(StateLayer Layer, LayerContent Content)> layers, StateHead head, TrieSlot root)
+    /// <returns>Null where the layer has no trie any more, or its fork was discarded.</returns>
+    private T? TryUseTrie<T>(StateLayer layer, Func<DiskSnapshot, TrieNode?, T> use)
+        where T : class
+    {
+        while (layer.Trie is { } trie && !IsDiscarded(layer))
+        {
+            long commits = Disk.Commits;
+            try
+            {
+                using DiskSnapshot snapshot = new(Disk);
+                return use(snapshot, trie.Node ?? new Trie(snapshot, default).RootOf(layer.StateRoot));
+            }
+            catch (StateCorruptException damage)
+            {
+                // A commit lets go of nodes that an earlier snapshot lacks, and replaces those of other forks.
+                if (!IsDiscarded(layer) && Disk.Commits == commits)
+                {
+                    throw Report(damage);
+                }
+            }
+        }
+
+        return null;
+    }
+
+    private StorageException Report(StateCorruptException damage) =>
+        StorageDamage.Report(Disk.Store.Directory, damage.Rule, StorageRemedy.Rebuild);
+
+    private void Write(List<(StateLayer Layer, LayerContent Content)> layers, StateHead head, TrieNode? root)
     {
         lock (_chain)
         {
@@ -381,8 +318,12 @@ public sealed partial class WorldState : IDisposable
         try
         {
             ulong kept = Math.Min(PinnedBlock ?? ulong.MaxValue, _settled?.BlockNumber ?? ulong.MaxValue);
-            ulong pinned = head.BlockNumber - Math.Min(kept, head.BlockNumber);
-            return Disk.Write(layers, head, root, Math.Max(_options.HistoryBlocks, int.CreateSaturating(pinned)));
+            int pinned = int.CreateSaturating(head.BlockNumber - Math.Min(kept, head.BlockNumber));
+            StateExtent extent = Disk.Extent?.AdvancedTo(head, Math.Max(_options.HistoryBlocks, pinned)) ?? new(head);
+            using StateBatch batch = new(Disk);
+            new LayerWriter(Disk, batch).Write(layers, extent);
+            batch.PutTrie(default, root);
+            Disk.Commit(batch, extent);
         }
         catch
         {
@@ -394,31 +335,6 @@ public sealed partial class WorldState : IDisposable
             throw;
         }
     }
-
-    private T? ProveInMemory<T>(StateLayer layer, Func<INodeSource, TrieSlot, T> prove)
-        where T : class
-    {
-        if (layer.Trie is not { } trie || (trie.Slot.IsEmpty && layer.StateRoot != Keccak256.OfEmptyRlpString))
-        {
-            return null;
-        }
-
-        try
-        {
-            T proof = prove(Disk, trie.Slot);
-            lock (_chain)
-            {
-                return BaseOf(layer) is null ? null : proof;
-            }
-        }
-        catch (Exception e) when (IsMissingNode(e) && IsDiscarded(layer))
-        {
-            return null;
-        }
-    }
-
-    private static bool IsMissingNode(Exception e) =>
-        e is StateCorruptException || (e is AggregateException all && all.InnerExceptions.All(inner => inner is StateCorruptException));
 
     private static void AddTo(LayerFilter filter, StateChanges changes)
     {
@@ -495,20 +411,5 @@ public sealed partial class WorldState : IDisposable
         {
             return BaseOf(layer) is null;
         }
-    }
-
-    private TrieSlot VerifiedRoot()
-    {
-        TrieSlot unknown = new(TrieSlotKind.Unknown, null, _head.StateRoot, isInline: false);
-        TrieSlot root = TrieUpdate.LoadRoot(Disk, null, in unknown);
-        Hash256 computed = root.Node switch
-        {
-            TrieBranch branch => TrieEncoding.RootOf(TrieEncoding.SlotOf(branch)),
-            TrieLeaf => TrieEncoding.RootOf(in root),
-            _ => Keccak256.OfEmptyRlpString,
-        };
-        return computed == _head.StateRoot
-            ? root
-            : throw new StateCorruptException($"The state of block {_head.BlockNumber} has the root {computed}, and it should be {_head.StateRoot}.");
     }
 }

@@ -1,3 +1,4 @@
+using Cloud.Execution.State.Tries;
 using Cloud.Storage.Lmdb;
 
 namespace Cloud.Execution.State;
@@ -14,15 +15,12 @@ public sealed record WorldStateOptions
     /// <summary>How many flattened blocks back the state can be read, in blocks.</summary>
     public int HistoryBlocks { get; init; } = 8_192;
 
-    /// <summary>How many trie nodes of the flattened block may stay in memory.</summary>
-    public int MaxCachedNodes { get; init; } = 200_000;
-
     /// <summary>What a flatten waits for.</summary>
     public LmdbSyncMode SyncMode { get; init; }
 
-    /// <summary>Whether to read the folder beside the process that owns it. Nothing can be flattened.</summary>
+    /// <summary>Whether to read the folder as it is now, beside its owner. Nothing can be flattened.</summary>
     public bool IsReadOnly { get; init; }
 
-    /// <summary>Size of the memory map at first, in bytes. It grows as it must.</summary>
-    public long MapSize { get; init; } = 4L << 30;
+    /// <summary>Keeps the branches of stored blocks.</summary>
+    internal BranchCache Branches { get; init; } = BranchCache.Process;
 }

@@ -8,19 +8,18 @@ namespace Cloud.Migrations.Steps;
 /// <summary>A step that changes an LMDB file, in the transaction that also names the file's new format.</summary>
 internal abstract class StoreStep : IMigrationStep
 {
-    // The last two are those of cloud claim and cloud prove.
-    private static readonly string[] Stores =
-        ["grains", "publications", StoredWatcher.FolderName, ReplicaFolder.FollowerName, "claim", "state"];
+    private static readonly string[] Stores = ["grains", "publications", StoredWatcher.FolderName];
 
     public abstract string Name { get; }
 
     public IEnumerable<(string Path, long Bytes)> FindDue(string folder)
     {
-        string chain = ReplicaFolder.ChainOf(Path.Combine(folder, ReplicaFolder.Name));
+        string replica = Path.Combine(folder, ReplicaFolder.Name);
         string[] paths =
         [
             .. Stores.Select(name => Path.Combine(folder, name)),
-            .. Directory.Exists(chain) ? Directory.GetDirectories(chain).Order(StringComparer.Ordinal).ToArray() : [],
+            ReplicaFolder.BlocksOf(replica),
+            ReplicaFolder.EarlierBlocksOf(replica),
         ];
         List<(string, long)> due = [];
         foreach (string path in paths.Where(LmdbEnvironment.Exists))

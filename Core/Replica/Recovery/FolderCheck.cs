@@ -7,6 +7,7 @@ using Cloud.Settlement.BlobStores;
 using Cloud.Storage;
 using Cloud.Storage.Journals;
 using Cloud.Storage.Lmdb;
+using Cloud.Storage.Rocks;
 using static System.FormattableString;
 
 namespace Cloud.Replica.Recovery;
@@ -51,7 +52,7 @@ public sealed record FolderCheck(string Store, string Found, string? Remedy)
         return checks;
     }
 
-    /// <summary>The folders with an LMDB file in a data folder, without those that a repair has set aside.</summary>
+    /// <summary>The folders with a database in a data folder, without those that a repair has set aside.</summary>
     /// <param name="dataFolder">The data folder.</param>
     /// <returns>Their paths.</returns>
     public static IEnumerable<string> FindStores(string dataFolder)
@@ -59,7 +60,8 @@ public sealed record FolderCheck(string Store, string Found, string? Remedy)
         string replica = Path.Combine(dataFolder, ReplicaFolder.Name);
         string[] below =
             Directory.Exists(replica) ? Directory.GetDirectories(replica, "*", SearchOption.AllDirectories) : [];
-        return Directory.GetDirectories(dataFolder).Concat(below).Where(LmdbEnvironment.Exists);
+        return Directory.GetDirectories(dataFolder).Concat(below)
+            .Where(static folder => LmdbEnvironment.Exists(folder) || RocksStore.Exists(folder));
     }
 
     /// <summary>What an operator does about damage in a store.</summary>
@@ -95,7 +97,14 @@ public sealed record FolderCheck(string Store, string Found, string? Remedy)
 
     private static string CheckStore(string dataFolder, string folder, CancellationToken cancellationToken)
     {
-        string name = Path.GetFileName(folder);
+        if (RocksStore.Exists(folder))
+        {
+            using WorldState world = WorldState.Open(folder, new WorldStateOptions { IsReadOnly = true });
+            long records = world.CheckRecords();
+            world.Verify();
+            return Invariant($"{records} records, with the state root of block {world.Flattened.BlockNumber}");
+        }
+
         LmdbOptions options = new() { IsReadOnly = true, Remedy = RemedyOf(dataFolder, folder) };
         LmdbEnvironment.CheckPages(folder, options.Remedy, long.MaxValue);
         string found;
@@ -104,14 +113,7 @@ public sealed record FolderCheck(string Store, string Found, string? Remedy)
             found = Invariant($"{environment.CheckRecords()} records");
         }
 
-        if (name is "state" or "backfill" or "claim" or ReplicaFolder.FollowerName)
-        {
-            using WorldState world = WorldState.Open(folder, new WorldStateOptions { IsReadOnly = true });
-            world.Verify();
-            return Invariant($"{found}, with the state root of block {world.Flattened.BlockNumber}");
-        }
-
-        if (name is "blocks" or ReplicaFolder.EarlierBlocksName)
+        if (Path.GetFileName(folder) is "blocks" or ReplicaFolder.EarlierBlocksName)
         {
             using BlockStore blocks = BlockStore.OpenReadOnly(folder);
             blocks.Verify(cancellationToken);

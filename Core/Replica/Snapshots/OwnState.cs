@@ -5,6 +5,7 @@ using Cloud.Replica.Blocks;
 using Cloud.Settlement.Watching;
 using Cloud.Storage;
 using Cloud.Storage.Lmdb;
+using Cloud.Storage.Rocks;
 
 namespace Cloud.Replica.Snapshots;
 
@@ -69,20 +70,18 @@ internal sealed class OwnState(string dataFolder, StoredWatcher? watcher, Proven
 
     private async Task<StartPoint?> TryInstallAsync(string state, string blocks, CancellationToken token)
     {
-        if (!LmdbEnvironment.Exists(state) || !LmdbEnvironment.Exists(blocks))
+        if (!RocksStore.Exists(state) || !LmdbEnvironment.Exists(blocks))
         {
             return null;
         }
 
-        LmdbEnvironment.CheckPages(state, StorageRemedy.Rebuild, long.MaxValue);
+        using WorldState world = WorldState.Open(state, new WorldStateOptions { IsReadOnly = true });
         if (CopiesArchive)
         {
             // The state root covers one block's records, and the copy would keep the damage of all others.
-            using LmdbEnvironment records = LmdbEnvironment.Open(state, new LmdbOptions { IsReadOnly = true });
-            _ = records.CheckRecords();
+            _ = world.CheckRecords();
         }
 
-        using WorldState world = WorldState.Open(state, new WorldStateOptions { IsReadOnly = true });
         if (world.OldestBlock == 0 && !IsArchive)
         {
             return null;

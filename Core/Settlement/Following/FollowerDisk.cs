@@ -15,7 +15,7 @@ namespace Cloud.Settlement.Following;
 internal sealed class FollowerDisk(
     WorldState world, List<FollowedCheckpoint> chain, KnownBlocks hashes, FollowerBookmarks? bookmarks)
 {
-    // LMDB keeps the memory of its largest commit. So much gas changes some 40 MB of a large state's pages.
+    // A commit is put together in memory. So much gas changes at most 6,000 keys.
     private const ulong GasOfCommit = 30_000_000;
 
     // An empty block takes memory too.

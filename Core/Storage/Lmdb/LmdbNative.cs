@@ -39,9 +39,9 @@ internal static unsafe partial class LmdbNative
     public const int CursorSet = 16;
     public const int CursorSetRange = 17;
 
-    private const string Library = "lmdb";
+    public const string Library = "lmdb";
 
-    static LmdbNative() => NativeLibrary.SetDllImportResolver(typeof(LmdbNative).Assembly, static (name, _, _) => name == Library ? LibraryFile.Load() : 0);
+    static LmdbNative() => StorageLibraries.Register();
 
     /// <summary>Where the library is looked for.</summary>
     public static NativeLibraryFile LibraryFile { get; } = new(

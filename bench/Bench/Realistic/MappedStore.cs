@@ -5,7 +5,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cloud.Bench.Realistic;
 
-/// <summary>An LMDB file that a child process has mapped, and its pages in Linux's page cache.</summary>
+/// <summary>A database's file that a child process has mapped, and its pages in Linux's page cache.</summary>
 /// <param name="Process">The child's id.</param>
 /// <param name="Path">The file.</param>
 /// <param name="Start">Its address in the child.</param>
@@ -27,7 +27,7 @@ internal sealed unsafe partial record MappedStore(int Process, string Path, long
         foreach (string line in File.ReadAllLines($"/proc/{process}/maps"))
         {
             if (line.IndexOf($"{folder}/", StringComparison.Ordinal) is > 0 and var at
-                && new FileInfo(line[at..]) is { Name: "data.mdb", Exists: true } file)
+                && new FileInfo(line[at..]) is { Exists: true, Extension: ".mdb" or ".sst", Name: not "lock.mdb" } file)
             {
                 long start = long.Parse(line.Split('-')[0], NumberStyles.HexNumber, CultureInfo.InvariantCulture);
                 yield return new MappedStore(process, file.FullName, start, file.Length);
@@ -38,7 +38,12 @@ internal sealed unsafe partial record MappedStore(int Process, string Path, long
     /// <summary>The bytes of a range that are in memory.</summary>
     internal long Resident(long offset, long length)
     {
-        using SafeFileHandle file = Open();
+        using SafeFileHandle? file = TryOpen();
+        if (file is null)
+        {
+            return 0;
+        }
+
         nint map = (nint)Check(Map(0, length, Readable, Shared, file, offset), "mmap");
         try
         {
@@ -56,7 +61,12 @@ internal sealed unsafe partial record MappedStore(int Process, string Path, long
     /// <returns>What lets go of it. Without CAP_IPC_LOCK the file is only read.</returns>
     internal Action Warm()
     {
-        using SafeFileHandle file = Open();
+        using SafeFileHandle? file = TryOpen();
+        if (file is null)
+        {
+            return static () => { };
+        }
+
         nint map = (nint)Check(Map(0, Length, Readable, Shared | Populate, file, 0), "mmap");
         _ = Pin(map, Length);
         return () => Check(Unmap(map, Length), "munmap");
@@ -72,8 +82,8 @@ internal sealed unsafe partial record MappedStore(int Process, string Path, long
 
         // A map moves when it grows. The next round finds it.
         Check(Marshal.GetLastPInvokeError() == NotMapped ? 0 : result, "process_madvise, which needs CAP_SYS_NICE");
-        using SafeFileHandle file = Open();
-        if (Advise(file, offset, length, DontNeed) is not 0 and var error)
+        using SafeFileHandle? file = TryOpen();
+        if (file is not null && Advise(file, offset, length, DontNeed) is not 0 and var error)
         {
             throw new Win32Exception(error);
         }
@@ -100,5 +110,16 @@ internal sealed unsafe partial record MappedStore(int Process, string Path, long
     [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]
     private static partial long Call(long number, long first, long second, long third, long fourth, long fifth);
 
-    private SafeFileHandle Open() => File.OpenHandle(Path, share: FileShare.ReadWrite);
+    /// <returns>Null if a compaction has deleted the file.</returns>
+    private SafeFileHandle? TryOpen()
+    {
+        try
+        {
+            return File.OpenHandle(Path, share: FileShare.ReadWrite);
+        }
+        catch (FileNotFoundException)
+        {
+            return null;
+        }
+    }
 }

@@ -14,6 +14,7 @@ internal sealed class RealisticSubject : ISubject
     private const double LeastOverAnvil = 2;
     private const double LeastColdShare = 0.6;
     private const double MostSlowdown = 2;
+    private const long ColdBytes = 1L << 30;
     private const int WarmUpSeconds = 60;
     private const int MostOfAnvilHolder = 50;
 
@@ -59,10 +60,11 @@ internal sealed class RealisticSubject : ISubject
             options.Folder ?? folder, ((options.Entries - 1) / Market.EntriesOfHolder) + 1, token);
         string first = Path.Combine(folder, "first");
         MadeChain.Copy(chain.Data, first);
-        long size = new FileInfo(Path.Combine(chain.Data, ReplicaFolder.FollowerName, "data.mdb")).Length;
+        long size = new DirectoryInfo(Path.Combine(chain.Data, ReplicaFolder.FollowerName)).GetFiles()
+            .Sum(static file => file.Length);
         bench.AddLowerIsBetter($"state of {options.Entries:N0} accounts and slots", "MiB", size >> 20);
         string copy = Path.Combine(folder, "second");
-        foreach (string part in (string[])[ReplicaFolder.Name, StoredWatcher.FolderName])
+        foreach (string part in (string[])[ReplicaFolder.Name, ReplicaFolder.FollowerName, StoredWatcher.FolderName])
         {
             MadeChain.Copy(Path.Combine(chain.Data, part), Path.Combine(copy, part));
         }
@@ -95,11 +97,8 @@ internal sealed class RealisticSubject : ISubject
         // Cold comes first, since a process keeps the memory that a higher rate has taken.
         if (Runs(bench, "cold"))
         {
-            // The node's prover has a state of its own.
-            MemoryLimit[] limits = [Limit("node", node, first, 2 * size), Limit("follower", follower, copy, size)];
+            MemoryLimit[] limits = [Limit("node", node, first), Limit("follower", follower, copy)];
             string name = options.IsCacheOnly ? "cold cache" : "cold";
-            bench.AddLowerIsBetter($"{name}: limit of the node with its prover", "MiB", limits[0].Bytes >> 20);
-            bench.AddLowerIsBetter($"{name}: limit of the follower", "MiB", limits[1].Bytes >> 20);
             Trials trials = new(node, follower, load, limits);
             cold = await MeasureAsync(bench, name, trials, null, token);
             slowdown = await MeasureFreeloadAsync(bench, trials, load, (cold?.Rate ?? RateSearch.First) / 2, token);
@@ -130,9 +129,9 @@ internal sealed class RealisticSubject : ISubject
 
         NodeProcess Start(string data, Launch program) => new(data, l1.Address, $"{data}-blobs", program: program);
 
-        MemoryLimit Limit(string name, NodeProcess process, string data, long stateBytes)
+        MemoryLimit Limit(string name, NodeProcess process, string data)
         {
-            MemoryLimit limit = new(process.Process.Id, data, stateBytes / 4, options.IsCacheOnly);
+            MemoryLimit limit = new(process.Process.Id, data, ColdBytes, options.IsCacheOnly);
             if (FindObstacle(limit) is { } obstacle)
             {
                 throw new GoalMissedException(
@@ -149,7 +148,7 @@ internal sealed class RealisticSubject : ISubject
         {
             // Pages that are being written stay, so it may take some rounds.
             return limit.OwnBytes > limit.Bytes
-                ? $"It takes {limit.OwnBytes >> 20} MiB without its files. Use a larger --state, or --cache-only"
+                ? $"It takes {limit.OwnBytes >> 20} MiB without its files. Use --cache-only"
                 : Enumerable.Range(0, 20).Any(_ => limit.Enforce() <= 1) ? null
                 : "Linux keeps its pages. Let TMPDIR name a folder on a disk";
         }

@@ -20,7 +20,7 @@ public sealed class RehearsalTests
 
     private static readonly Wallet[] Wallets = [.. Enumerable.Range(1, 50).Select(static number => new Wallet(number))];
     private static readonly Address Contract = Address.Parse(new string('c', 40));
-    private static readonly WorldStateOptions Options = new() { MapSize = 64 << 20 };
+    private static readonly WorldStateOptions Options = new();
 
     // Only an execution can know the slot: CALLER CALLVALUE SSTORE
     private static readonly byte[] Storing = [0x33, 0x34, 0x55];
@@ -56,10 +56,14 @@ public sealed class RehearsalTests
 
     private static (Hash256 Block, long Faults) BuildCold(string folder, bool rehearses)
     {
-        // Opening checks a short file's pages, so they are evicted afterwards.
+        // Opening reads some pages, so they are evicted afterwards.
         using WorldState world = WorldState.Open(folder, Options);
-        using SafeFileHandle file = File.OpenHandle(Path.Combine(folder, "data.mdb"), share: FileShare.ReadWrite);
-        Assert.Equal(0, Advise(file, 0, 0, DontNeed));
+        foreach (string table in Directory.GetFiles(folder, "*.sst"))
+        {
+            using SafeFileHandle file = File.OpenHandle(table, share: FileShare.ReadWrite);
+            Assert.Equal(0, Advise(file, 0, 0, DontNeed));
+        }
+
         ChunkFixture chain = new(new MemoryLayer());
         chain.Pool.SetHead(chain.Pool.Head with { State = world.Flattened }, [], []);
         (Transaction Signed, Address Sender)[] all =

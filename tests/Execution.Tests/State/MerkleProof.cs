@@ -1,6 +1,7 @@
 using Cloud.Execution.State;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Rlp;
 using Cloud.Protocol.Tries;
 
 namespace Cloud.Execution.Tests.State;
@@ -21,7 +22,7 @@ public static class MerkleProof
             return false;
         }
 
-        byte[] expected = proof.Account is { } account ? new AccountRecord(account, proof.StorageRoot).ToRlp() : [];
+        byte[] expected = proof.Account is { } account ? RlpOf(account, proof.StorageRoot) : [];
         if (!value.AsSpan().SequenceEqual(expected) || (proof.Account is null && proof.StorageRoot != Keccak256.OfEmptyRlpString))
         {
             return false;
@@ -33,13 +34,26 @@ public static class MerkleProof
             UInt256 slotValue = slot.Value;
             byte[] stored = [];
             if (!TryFollow(proof.StorageRoot, StateKeys.OfSlot(in key), slot.Nodes.AsSpan(), ref stored)
-                || !stored.AsSpan().SequenceEqual(slotValue.IsZero ? [] : SlotValue.ToRlp(in slotValue)))
+                || !stored.AsSpan().SequenceEqual(slotValue.IsZero ? [] : RlpOf(slotValue)))
             {
                 return false;
             }
         }
 
         return true;
+    }
+
+    private static byte[] RlpOf(Account account, Hash256 storageRoot)
+    {
+        byte[] rlp = new byte[128];
+        return rlp[..new AccountRecord(account, storageRoot).WriteRlp(rlp)];
+    }
+
+    private static byte[] RlpOf(UInt256 value)
+    {
+        using RlpWriter writer = RlpWriter.Rent();
+        writer.Write(value);
+        return writer.ToArray();
     }
 
     /// <summary>Follows a proof to a key.</summary>

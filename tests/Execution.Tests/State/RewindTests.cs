@@ -7,7 +7,7 @@ namespace Cloud.Execution.Tests.State;
 public sealed class RewindTests
 {
     private static readonly WorldStateOptions Options =
-        new() { SyncMode = LmdbSyncMode.None, HistoryBlocks = 64, MapSize = 1 << 20 };
+        new() { SyncMode = LmdbSyncMode.None, HistoryBlocks = 64 };
 
     [Theory]
     [InlineData(1, 150, 3)]

@@ -9,7 +9,7 @@ public sealed class StateExportTests : IDisposable
 {
     private const ulong Exported = 40;
 
-    private static readonly WorldStateOptions Options = new() { SyncMode = LmdbSyncMode.None, MapSize = 1 << 24 };
+    private static readonly WorldStateOptions Options = new() { SyncMode = LmdbSyncMode.None };
 
     private readonly TemporaryFolder _folder = new();
     private readonly Random _random = new(1);

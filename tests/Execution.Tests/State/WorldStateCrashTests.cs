@@ -8,7 +8,7 @@ namespace Cloud.Execution.Tests.State;
 public sealed class WorldStateCrashTests
 {
     private static readonly int Kills = int.Parse(Environment.GetEnvironmentVariable("STATE_TESTS_KILLS") ?? "4", CultureInfo.InvariantCulture);
-    private static readonly WorldStateOptions Options = new() { MaxCachedNodes = 100, HistoryBlocks = 64, MapSize = 1 << 20 };
+    private static readonly WorldStateOptions Options = new() { HistoryBlocks = 64 };
 
     [Fact]
     public void After_a_kill_at_any_moment_the_state_is_that_of_a_block_and_no_flattened_block_is_lost()

@@ -9,17 +9,17 @@ namespace Cloud.Execution.Tests.State;
 public sealed class WorldStatePropertyTests
 {
     [Theory]
-    [InlineData(1, 200_000)]
-    [InlineData(2, 200_000)]
-    [InlineData(3, 10)]
-    [InlineData(4, 1)]
-    [InlineData(5, 60)]
-    [InlineData(6, 60)]
-    public void Forks_reorgs_merges_flattens_and_restarts_give_what_a_plain_replay_gives(int seed, int cachedNodes)
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    [InlineData(5)]
+    [InlineData(6)]
+    public void Forks_reorgs_merges_flattens_and_restarts_give_what_a_plain_replay_gives(int seed)
     {
         Random random = new(seed);
         using TemporaryFolder folder = new();
-        WorldStateOptions options = new() { MaxCachedNodes = cachedNodes, HistoryBlocks = 64, SyncMode = LmdbSyncMode.None, MapSize = 1 << 20 };
+        WorldStateOptions options = new() { HistoryBlocks = 64, SyncMode = LmdbSyncMode.None };
         WorldState world = WorldState.Open(folder.Path, options);
         StateChanges genesis = RandomChanges.Make(random, new PlainState());
         Assert.True(world.TryFlatten(world.Flattened.TryExtend(genesis, 0)!, default));
@@ -80,44 +80,10 @@ public sealed class WorldStatePropertyTests
         }
 
         PlainState plain = parent.Plain.With(changes);
-        StateLayer? layer;
-        if (random.Next(3) == 0)
-        {
-            layer = ExtendInParts(random, parent, number, changes, ref plain);
-        }
-        else
-        {
-            layer = parent.Layer.TryExtend(changes, number);
-        }
-
+        StateLayer? layer = parent.Layer.TryExtend(changes, number);
         Assert.NotNull(layer);
         Assert.Equal(plain.Root(), layer.StateRoot);
         live.Add(new Node(layer, plain, parent));
-    }
-
-    /// <summary>Puts the changes and some more on top, each part beside the making of the next, as a builder does.</summary>
-    private static StateLayer? ExtendInParts(Random random, Node parent, ulong number, StateChanges first, ref PlainState plain)
-    {
-        Hash256 before = parent.Layer.StateRoot;
-        LayerExtension extension = parent.Layer.BeginExtension(number);
-        StateChanges changes = first;
-        for (int parts = random.Next(4); parts > 0; parts--)
-        {
-            extension.Add(changes);
-            changes = RandomChanges.Make(random, plain);
-            plain = plain.With(changes);
-        }
-
-        extension.Add(changes, isLast: true);
-        StateLayer? layer = extension.Complete(out StateChanges all);
-        Assert.Equal(plain.Root(), parent.Plain.With(all).Root());
-
-        // What the extension may change are its own nodes only: the layer below proves as before.
-        Assert.Equal(before, parent.Layer.StateRoot);
-        Assert.Equal(parent.Plain.Root(), parent.Layer.StateRoot);
-        StateLayer? other = parent.Layer.TryExtend(first, number);
-        Assert.Equal(parent.Plain.With(first).Root(), other!.StateRoot);
-        return layer;
     }
 
     private static void Merge(Random random, List<Node> live)

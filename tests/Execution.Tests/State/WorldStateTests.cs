@@ -9,7 +9,7 @@ namespace Cloud.Execution.Tests.State;
 
 public sealed class WorldStateTests
 {
-    private static readonly WorldStateOptions Options = new() { SyncMode = LmdbSyncMode.None, MapSize = 1 << 20, HistoryBlocks = 64 };
+    private static readonly WorldStateOptions Options = new() { SyncMode = LmdbSyncMode.None, HistoryBlocks = 64 };
     private static readonly Address Alice = Address.Parse("0x00000000000000000000000000000000000000a1");
     private static readonly Address Bob = Address.Parse("0x00000000000000000000000000000000000000b0");
 
@@ -202,7 +202,7 @@ public sealed class WorldStateTests
     public async Task Reads_extensions_and_proofs_go_on_while_blocks_are_flattened()
     {
         using TemporaryFolder folder = new();
-        using WorldState world = WorldState.Open(folder.Path, Options with { MaxCachedNodes = 30 });
+        using WorldState world = WorldState.Open(folder.Path, Options);
         Random random = new(3);
         PlainState plain = new PlainState();
         StateChanges genesis = new();
@@ -259,7 +259,7 @@ public sealed class WorldStateTests
     {
         const int Accounts = 1_000;
         using TemporaryFolder folder = new();
-        using WorldState world = WorldState.Open(folder.Path, Options with { MaxCachedNodes = 1, MapSize = 1 << 24 });
+        using WorldState world = WorldState.Open(folder.Path, Options with { Branches = new(1) });
         StateLayer tip = world.Flattened.TryExtend(With(Accounts, 0), 0)!;
         Assert.True(world.TryFlatten(tip, default));
         for (ulong number = 1; number <= 100; number++)
@@ -336,7 +336,7 @@ public sealed class WorldStateTests
     }
 
     [Fact]
-    public void A_state_whose_root_node_is_not_what_was_written_is_refused_when_it_is_opened()
+    public void A_state_whose_leaves_are_not_those_of_its_root_is_refused_when_it_is_opened()
     {
         using TemporaryFolder folder = new();
         using (WorldState world = WorldState.Open(folder.Path, Options))
@@ -350,16 +350,11 @@ public sealed class WorldStateTests
             Assert.True(world.TryFlatten(world.Flattened.TryExtend(changes, 0)!, default));
         }
 
-        using (LmdbEnvironment environment = LmdbEnvironment.Open(folder.Path, new LmdbOptions()))
+        using (DiskState disk = new(folder.Path, Options))
         {
-            LmdbDatabase nodes = environment.OpenDatabase("accountNodes");
-            environment.Write(t =>
-            {
-                Assert.True(t.TryGet(nodes, [0], out ReadOnlySpan<byte> root));
-                byte[] damaged = root.ToArray();
-                damaged[100] ^= 1;
-                t.Put(nodes, [0], damaged);
-            });
+            using StateBatch batch = new(disk);
+            batch.PutLeaf(new LeafKey(default, StateKeys.OfAddress(RandomChanges.AddressAt(7))), []);
+            disk.Commit(batch, null);
         }
 
         Assert.Throws<StateCorruptException>(() => WorldState.Open(folder.Path, Options));

@@ -35,7 +35,7 @@ public sealed class AgreementTests
     {
         // The builder stands on the world state, the verifier on a plain dictionary whose root is computed from nothing: two roots to agree on.
         using TemporaryFolder folder = new();
-        using WorldState world = WorldState.Open(folder.Path, new WorldStateOptions { MapSize = 64 << 20 });
+        using WorldState world = WorldState.Open(folder.Path, new WorldStateOptions());
         Check.One(Config.QuickThrowOnFailure.WithMaxTest(60), Prop.ForAll(ArbMap.Default.ArbFor<int>(), seed => Run(world, seed, corrupt)));
     }
 

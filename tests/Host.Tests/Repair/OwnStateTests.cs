@@ -1,4 +1,4 @@
-using Cloud.Protocol.Crypto;
+using Cloud.Execution.State;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Statuses;
@@ -35,9 +35,9 @@ public sealed class OwnStateTests(StoppedChain chain)
         Action[] mishaps =
         [
             () => Lose(folder, "follower"),
-            () => DamageFreeList(FileOf(folder, ReplicaFolder.BlocksOf)),
+            () => DamageFreeList(FileOf(folder, ReplicaFolder.BlocksOf, "data.mdb")),
             () => Lose(folder, "replica/journal", "watcher"),
-            () => File.WriteAllBytes(FileOf(folder, ReplicaFolder.StateOf), [1]),
+            () => File.WriteAllBytes(FileOf(folder, ReplicaFolder.StateOf, "CURRENT"), [1]),
         ];
         foreach ((int round, Action mishap) in mishaps.Index())
         {
@@ -62,15 +62,7 @@ public sealed class OwnStateTests(StoppedChain chain)
         if (!isStateIntact)
         {
             // Only the history has the first balance of the sender, which no proven state needs.
-            string file = FileOf(folder, ReplicaFolder.StateOf);
-            byte[] stored = await File.ReadAllBytesAsync(file, TestContext.Current.CancellationToken);
-            byte[] key = [.. Keccak256.Hash(StoppedChain.Sender.Address.ToArray()).ToArray(), .. new byte[7]];
-            for (Memory<byte> rest = stored; rest.Span.IndexOf(key) is >= 0 and var at; rest = rest[(at + 1)..])
-            {
-                rest.Span[at + key.Length + 1] ^= 1;
-            }
-
-            await File.WriteAllBytesAsync(file, stored, TestContext.Current.CancellationToken);
+            StoppedChain.FlipInState(folder, FirstBalanceOf(folder), column: "history");
         }
 
         List<string> said = await StoppedChain.RunAsync(folder, HasOldStatesAsync, Archive);
@@ -98,8 +90,19 @@ public sealed class OwnStateTests(StoppedChain chain)
         Assert.Single(said, line => line.StartsWith(Begins, StringComparison.Ordinal));
     }
 
-    private static string FileOf(string folder, Func<string, string> storeOf) =>
-        Path.Combine(storeOf(Path.Combine(folder, ReplicaFolder.Name)), "data.mdb");
+    private static string FileOf(string folder, Func<string, string> storeOf, string name) =>
+        Path.Combine(storeOf(Path.Combine(folder, ReplicaFolder.Name)), name);
+
+    private static byte[] FirstBalanceOf(string folder)
+    {
+        string state = ReplicaFolder.StateOf(Path.Combine(folder, ReplicaFolder.Name));
+        using WorldState world = WorldState.Open(state, new WorldStateOptions { IsReadOnly = true });
+        Assert.True(world.TryGetSnapshot(0, out IStateReader? genesis));
+        Assert.True(genesis!.TryGetAccount(StoppedChain.Sender.Address, out Account sender));
+        byte[] balance = new byte[32];
+        sender.Balance.WriteBigEndian(balance);
+        return balance[^sender.Balance.ByteLength..];
+    }
 
     private static void Lose(string folder, params string[] names) =>
         Array.ForEach(names, name => Directory.Delete(Path.Combine(folder, name), recursive: true));

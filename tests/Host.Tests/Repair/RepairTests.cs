@@ -33,7 +33,7 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
     public async Task A_deleted_state_and_a_halved_block_file_are_both_repaired()
     {
         string folder = chain.Copy("known");
-        File.Delete(Path.Combine(folder, "follower", "data.mdb"));
+        Array.ForEach(Directory.GetFiles(Path.Combine(folder, "follower"), "*.sst"), File.Delete);
         string blocks = Path.Combine(folder, "replica", "chain", "blocks", "data.mdb");
         File.WriteAllBytes(blocks, File.ReadAllBytes(blocks)[..(int)(new FileInfo(blocks).Length / 2)]);
 
@@ -150,15 +150,8 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
         string folder = chain.Copy("balance");
         Assert.Equal(0, (await CloudAsync(folder, "doctor", "--verify", "--data", folder)).Code);
 
-        // The balance of the receiver of the second transaction, in every version of its page.
-        string state = Path.Combine(folder, "replica", "chain", "state", "data.mdb");
-        byte[] file = File.ReadAllBytes(state);
-        for (int at; (at = file.AsSpan().IndexOf((byte[])[0x11, 0x22, 0x33, 0x44, 0x56])) >= 0;)
-        {
-            file[at] ^= 4;
-        }
-
-        File.WriteAllBytes(state, file);
+        // The balance of the receiver of the second transaction.
+        StoppedChain.FlipInState(folder, [0x11, 0x22, 0x33, 0x44, 0x56], column: "default");
         (int code, string found, _) = await CloudAsync(folder, "doctor", "--verify", "--data", folder, "--json");
         using JsonDocument report = JsonDocument.Parse(found);
         JsonElement finding = Assert.Single(
@@ -178,7 +171,7 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
 
         Assert.Equal("0x1122334456", wei);
         string repairs = File.ReadAllText(Path.Combine(folder, RepairLog.FolderName, "repairs.json"));
-        Assert.Contains("replica/chain/state/data.mdb", repairs, StringComparison.Ordinal);
+        Assert.Contains("replica/chain/state", repairs, StringComparison.Ordinal);
         program.Terminate();
         (code, string errors) = await program.EndedAsync();
         Assert.Equal(0, code);

@@ -91,6 +91,25 @@ public sealed class StoppedChain : IAsyncLifetime
         return ValueTask.CompletedTask;
     }
 
+    /// <summary>Flips a bit of some bytes, in each file of one column of the replica's state that has them.</summary>
+    internal static void FlipInState(string folder, byte[] bytes, string column)
+    {
+        int flipped = 0;
+        foreach (string file in Directory.GetFiles(Path.Combine(folder, "replica", "chain", "state"), "*.sst"))
+        {
+            byte[] stored = File.ReadAllBytes(file);
+            if (stored.AsSpan().IndexOf(System.Text.Encoding.ASCII.GetBytes(column)) >= 0
+                && stored.AsSpan().IndexOf(bytes) is >= 0 and var at)
+            {
+                stored[at] ^= 4;
+                File.WriteAllBytes(file, stored);
+                flipped++;
+            }
+        }
+
+        Assert.NotEqual(0, flipped);
+    }
+
     /// <summary>Copies the folder. The copy is deleted with the fixture.</summary>
     internal string Copy(string name)
     {

@@ -34,7 +34,7 @@ public sealed class NodeCrashTests
         CompactAfter = 256,
         Feed = new FeedOptions { MaxSlotsAhead = 10_000 },
         Chain = new ChainOptions { SettleDepth = 2 },
-        State = new WorldStateOptions { MapSize = 64 << 20 },
+        State = new WorldStateOptions(),
     };
 
     [Fact]

@@ -297,7 +297,7 @@ public sealed class DerivationVectorTests
 
         public Derived()
         {
-            _world = WorldState.Open(_folder, new WorldStateOptions { MapSize = 16 << 20 });
+            _world = WorldState.Open(_folder, new WorldStateOptions());
             _blocks = [GenesisBlock.HeaderOf(Genesis, GenesisWorld.Fill(_world, Genesis))];
             _state = _world.Flattened;
         }

@@ -103,7 +103,7 @@ public sealed class RestoreTests(ITestOutputHelper output) : IAsyncLifetime
     private static Hash256 RootOf(GenesisConfig genesis)
     {
         using TemporaryFolder folder = new();
-        using WorldState world = WorldState.Open(folder.Path, new WorldStateOptions { MapSize = 16 << 20 });
+        using WorldState world = WorldState.Open(folder.Path, new WorldStateOptions());
         return world.Flattened.TryExtend(GenesisBlock.ChangesOf(genesis), 0)!.StateRoot;
     }
 

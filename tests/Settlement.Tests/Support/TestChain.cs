@@ -63,7 +63,7 @@ internal sealed class TestChain : IDisposable, IBlockHashes
 
     private static WorldState NewWorld(string folder, BlockHeader genesis, StateChanges accounts)
     {
-        WorldState world = WorldState.Open(folder, new WorldStateOptions { MapSize = 64 << 20 });
+        WorldState world = WorldState.Open(folder, new WorldStateOptions());
         if (world.IsNew)
         {
             StateLayer layer = world.Flattened.TryExtend(accounts, 0)!;
@@ -133,7 +133,7 @@ internal sealed class TestChain : IDisposable, IBlockHashes
     private static Hash256 RootOfGenesis()
     {
         string folder = Directory.CreateTempSubdirectory("genesis").FullName;
-        using (WorldState world = WorldState.Open(folder, new WorldStateOptions { MapSize = 16 << 20 }))
+        using (WorldState world = WorldState.Open(folder, new WorldStateOptions()))
         {
             Hash256 root = world.Flattened.TryExtend(GenesisChanges(), 0)!.StateRoot;
             return root;

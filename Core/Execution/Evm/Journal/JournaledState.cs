@@ -47,9 +47,6 @@ public sealed partial class JournaledState
     /// <summary>Gas to refund at the end of the transaction, before the cap (EIP-3529).</summary>
     internal long Refund { get; set; }
 
-    /// <summary>How many accounts and slots committed transactions touched since changes were taken.</summary>
-    internal int ChangeCount { get; private set; }
-
     /// <summary>How often an account or slot was marked warm, also by what was undone. It only grows.</summary>
     internal long ColdKeys { get; private set; }
 
@@ -81,7 +78,6 @@ public sealed partial class JournaledState
         }
 
         _dirty.Clear();
-        ChangeCount = 0;
         _createdCode.Clear();
         _loadedCode = 0;
         _transaction = 0;
@@ -131,7 +127,6 @@ public sealed partial class JournaledState
                     {
                         slot.IsDirty = true;
                         account.DirtySlots.Add(entry.Number);
-                        ChangeCount++;
                     }
 
                     break;
@@ -148,7 +143,6 @@ public sealed partial class JournaledState
             {
                 account.IsDirty = true;
                 _dirty.Add(account);
-                ChangeCount++;
             }
         }
 
@@ -194,7 +188,6 @@ public sealed partial class JournaledState
         }
 
         _dirty.Clear();
-        ChangeCount = 0;
         return changes;
     }
 

@@ -2,10 +2,8 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.State.Tries;
 
-/// <summary>A key to change, and what the <see cref="ILeafEditor"/> knows the change by.</summary>
-internal readonly struct TrieItem(in Hash256 key, int index)
+/// <summary>A key to change, with the place of its change in the caller's list.</summary>
+internal readonly record struct TrieItem(Hash256 Key, int Index) : IComparable<TrieItem>
 {
-    public readonly Hash256 Key = key;
-
-    public readonly int Index = index;
+    public int CompareTo(TrieItem other) => Key.CompareTo(other.Key);
 }

@@ -1,14 +1,20 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Execution.State.Tries;
 
-/// <summary>A node in memory. Immutable as to its content, so that tries of many layers share nodes.</summary>
-/// <remarks>A node holds what its parent's encoding says of it: so a branch is copied without the references of its children, which are most of it.</remarks>
-internal abstract class TrieNode
+/// <summary>A part of a trie. Its content does not change once it is hashed, so all forks share it.</summary>
+/// <param name="from">How many nibbles lead to it. Its reference depends on that.</param>
+internal abstract class TrieNode(int from)
 {
-    /// <summary>The node's hash, or its encoding, padded with zeros, where that is shorter. Written before another thread sees the node.</summary>
-    public Hash256 Reference;
+    /// <summary>Empty until <see cref="TrieHasher"/> has run, which is before another thread sees the node.</summary>
+    public NodeReference Reference;
 
-    /// <summary>Whether the reference is the encoding.</summary>
-    public bool IsInline;
+    /// <summary>Whether the disk can give it again, so that a parent needs only its reference.</summary>
+    public volatile bool IsStored;
+
+    public int From => from;
+
+    /// <summary>A copy for another place, without its reference.</summary>
+    public abstract TrieNode CopyAt(int depth);
+
+    /// <summary>Lets go of the nodes below, after a commit has stored all of them.</summary>
+    public abstract void Release();
 }

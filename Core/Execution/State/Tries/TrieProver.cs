@@ -4,127 +4,98 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.State.Tries;
 
-/// <summary>Collects the nodes between a root and a key.</summary>
+/// <summary>Collects the RLP of the nodes between a root and some keys.</summary>
 internal static class TrieProver
 {
-    public static AccountProof Prove(INodeSource source, in TrieSlot root, in Hash256 stateRoot, in Address address, ReadOnlySpan<UInt256> slots)
+    /// <summary>Proves an account and some of its slots.</summary>
+    public static AccountProof Prove(DiskSnapshot disk, TrieNode? root, in Address address, UInt256[] slots)
     {
         Hash256 key = StateKeys.OfAddress(in address);
-        ImmutableArray<Bytes> nodes = Walk(source, null, in root, in key, out TrieLeaf? leaf);
-        AccountRecord? record = (leaf as AccountLeaf)?.ToRecord();
+        (ImmutableArray<Bytes> nodes, Leaf leaf) = Walk(new Trie(disk, default), root, key);
+        AccountRecord? record = leaf.Value.IsEmpty ? null : AccountRecord.FromStored(leaf.Value.Span);
         Hash256 storageRoot = record?.StorageRoot ?? Keccak256.OfEmptyRlpString;
-        ImmutableArray<StorageProof>.Builder storage = ImmutableArray.CreateBuilder<StorageProof>(slots.Length);
-        TrieSlot storageSlot = StorageOf(leaf as AccountLeaf);
-        foreach (UInt256 slot in slots)
+        Trie trie = new(disk, key);
+        TrieNode? storage = slots.Length == 0 ? null : leaf.Storage ?? trie.RootOf(in storageRoot);
+        return new AccountProof(address, record?.Account, storageRoot, nodes, [.. slots.Select(ProveSlot)]);
+
+        StorageProof ProveSlot(UInt256 slot)
         {
-            Hash256 slotKey = StateKeys.OfSlot(in slot);
-            ImmutableArray<Bytes> slotNodes = Walk(source, key, in storageSlot, in slotKey, out TrieLeaf? slotLeaf);
-            storage.Add(new StorageProof(slot, (slotLeaf as SlotLeaf)?.Value ?? UInt256.Zero, slotNodes));
+            (ImmutableArray<Bytes> path, Leaf found) = Walk(trie, storage, StateKeys.OfSlot(in slot));
+            return new StorageProof(slot, SlotValue.Read(found.Value.Span), path);
         }
-
-        return new AccountProof(address, record?.Account, storageRoot, nodes, storage.DrainToImmutable());
     }
 
-    /// <summary>The root of an account's storage; empty for no account.</summary>
-    internal static TrieSlot StorageOf(AccountLeaf? account)
+    /// <summary>The nodes with which some keys can be read, written and deleted in any order, each once.</summary>
+    /// <param name="disk">Has what is not in memory.</param>
+    /// <param name="root">The accounts.</param>
+    /// <param name="slots">The hashed slots of each hashed address.</param>
+    public static Bytes[] Witness(DiskSnapshot disk, TrieNode? root, Dictionary<Hash256, Hash256[]> slots)
     {
-        if (account is null || account.StorageRoot == Keccak256.OfEmptyRlpString)
+        List<Bytes> nodes = [];
+        Add(new Trie(disk, default), root, [.. slots.Keys]);
+        return [.. nodes.Distinct()];
+
+        void Add(Trie trie, TrieNode? node, Hash256[] keys)
         {
-            return default;
-        }
+            node = Unfold(trie, node);
 
-        TrieNode? node = account.Contract!.Storage;
-        TrieSlotKind kind = node is null ? TrieSlotKind.Unknown
-            : node is TrieLeaf ? TrieSlotKind.Leaf
-            : TrieSlotKind.Branch;
-        return new TrieSlot(kind, node, account.StorageRoot, isInline: false);
-    }
-
-    /// <summary>Adds the extension above a branch, if it has one, and returns the branch.</summary>
-    internal static TrieBranch AddExtension(
-        ICollection<Bytes> nodes, INodeSource source, Hash256? owner, in TrieSlot slot, in NibblePath path)
-    {
-        TrieBranch branch = (TrieBranch?)slot.Node ?? source.LoadBranch(owner, in path) ?? throw Missing(in path);
-        if (branch.Prefix.Length > 0)
-        {
-            Span<byte> buffer = stackalloc byte[TrieEncoding.MaxBranchLength];
-            Hash256 bare = TrieEncoding.BareReference(branch, out bool isInline);
-            Add(nodes, buffer[..TrieEncoding.WriteExtension(buffer, branch.Prefix, in bare, isInline)], slot.IsInline);
-        }
-
-        return branch;
-    }
-
-    /// <summary>Adds a branch without its extension.</summary>
-    internal static void AddBranch(ICollection<Bytes> nodes, TrieBranch branch, in TrieSlot slot)
-    {
-        Span<byte> buffer = stackalloc byte[TrieEncoding.MaxBranchLength];
-        int length = TrieEncoding.WriteBranch(buffer, branch);
-        Add(nodes, buffer[..length], branch.Prefix.Length > 0 ? length < Hash256.Length : slot.IsInline);
-    }
-
-    internal static TrieLeaf AddLeaf(
-        ICollection<Bytes> nodes, INodeSource source, Hash256? owner, in TrieSlot slot, in NibblePath path)
-    {
-        TrieLeaf leaf =
-            (TrieLeaf?)slot.Node ?? source.LoadLeaf(owner, in path)?.At(path.Length) ?? throw Missing(in path);
-        byte[] encoded = new byte[TrieEncoding.MaxLeafLength(leaf)];
-        Add(nodes, encoded.AsSpan(0, TrieEncoding.WriteLeaf(encoded, leaf)), slot.IsInline);
-        return leaf;
-    }
-
-    /// <summary>Whether a key passes the extension of a branch that hangs so many nibbles deep.</summary>
-    internal static bool Reaches(in Hash256 key, TrieBranch branch, int depth)
-    {
-        for (int i = 0; i < branch.Prefix.Length; i++)
-        {
-            if (NibblePath.NibbleAt(in key, depth + i) != branch.Prefix[i])
+            // Also for a key that leaves the extension: its insertion splits that, and its deletion joins it again.
+            nodes.AddRange(node is null ? [] : TrieHasher.EncodingsOf(node, trie.IsAccounts));
+            if (node is TrieBranch branch)
             {
-                return false;
+                ILookup<int, Hash256> used =
+                    keys.Where(key => Reaches(in key, branch)).ToLookup(key => Nibbles.At(in key, branch.Depth));
+                int[] children = [.. Enumerable.Range(0, 16).Where(branch.Has)];
+
+                // If all other children are deleted, the last one takes the branch's place.
+                bool mayMerge = children.Count(nibble => !used.Contains(nibble)) == 1;
+                foreach (int nibble in children.Where(nibble => mayMerge || used.Contains(nibble)))
+                {
+                    Add(trie, trie.ChildOf(branch, nibble), [.. used[nibble]]);
+                }
+            }
+            else if (trie.IsAccounts && (node as LeafRange)?.Fill([]) is [var account]
+                && slots.GetValueOrDefault(account.Key) is [_, ..] used)
+            {
+                Trie storage = new(disk, account.Key);
+                Hash256 hash = AccountRecord.FromStored(account.Value.Span).StorageRoot;
+                Add(storage, account.Storage ?? storage.RootOf(in hash), used);
             }
         }
-
-        return true;
     }
 
-    private static ImmutableArray<Bytes> Walk(INodeSource source, Hash256? owner, in TrieSlot root, in Hash256 key, out TrieLeaf? found)
+    /// <returns>The nodes, and the leaf, whose value is empty if there is none.</returns>
+    private static (ImmutableArray<Bytes> Nodes, Leaf Leaf) Walk(Trie trie, TrieNode? node, Hash256 key)
     {
-        found = null;
-        TrieSlot slot = TrieUpdate.LoadRoot(source, owner, in root);
-        ImmutableArray<Bytes>.Builder nodes = ImmutableArray.CreateBuilder<Bytes>();
-        NibblePath path = default;
-        while (slot.Kind == TrieSlotKind.Branch)
+        List<Bytes> nodes = [];
+        while ((node = Unfold(trie, node)) is not null)
         {
-            TrieBranch branch = AddExtension(nodes, source, owner, in slot, in path);
-            if (!Reaches(in key, branch, path.Length))
+            Bytes[] encodings = TrieHasher.EncodingsOf(node, trie.IsAccounts);
+            if (node is not TrieBranch branch)
             {
-                return nodes.DrainToImmutable();
+                return ([.. nodes, .. encodings], trie.Find(node, key));
             }
 
-            AddBranch(nodes, branch, in slot);
-            path = path.Append(branch.Prefix);
-            int nibble = NibblePath.NibbleAt(in key, path.Length);
-            path = path.Append(nibble);
-            slot = branch.Child(nibble);
+            bool reaches = Reaches(in key, branch);
+            nodes.AddRange(reaches ? encodings : encodings.Take(1));
+            node = reaches ? trie.ChildOf(branch, Nibbles.At(in key, branch.Depth)) : null;
         }
 
-        if (slot.Kind == TrieSlotKind.Leaf)
-        {
-            TrieLeaf leaf = AddLeaf(nodes, source, owner, in slot, in path);
-            found = leaf.Key == key ? leaf : null;
-        }
-
-        return nodes.DrainToImmutable();
+        return ([.. nodes], default);
     }
 
-    // An inline node stands in its parent.
-    private static void Add(ICollection<Bytes> nodes, ReadOnlySpan<byte> encoded, bool isInline)
+    /// <summary>Turns a range into the trie's own nodes, with one leaf in each range.</summary>
+    private static TrieNode? Unfold(Trie trie, TrieNode? node)
     {
-        if (!isInline)
+        if ((node as LeafRange)?.Fill([]) is [_, _, ..] leaves)
         {
-            nodes.Add(Bytes.CopyOf(encoded));
+            node = Trie.Build([.. leaves], node!.From, most: 1);
+            TrieHasher.Hash(node, trie.IsAccounts);
         }
+
+        return node;
     }
 
-    private static StateCorruptException Missing(in NibblePath path) => new($"The node at {path.Bits} ({path.Length} nibbles) is missing.");
+    private static bool Reaches(in Hash256 key, TrieBranch branch) =>
+        Nibbles.Shared(in key, in branch.Record.Path) >= branch.Depth;
 }

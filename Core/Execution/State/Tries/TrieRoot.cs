@@ -1,7 +1,5 @@
 namespace Cloud.Execution.State.Tries;
 
-/// <summary>The root of a layer's trie, as an object that can be let go of.</summary>
-internal sealed class TrieRoot(in TrieSlot slot)
-{
-    public readonly TrieSlot Slot = slot;
-}
+/// <summary>The trie of a layer, as an object that can be let go of.</summary>
+/// <param name="Node">Null where the trie is empty, or the disk has it.</param>
+internal sealed record TrieRoot(TrieNode? Node);

@@ -5,7 +5,7 @@ using Cloud.Storage.Lmdb;
 
 namespace Cloud.Execution.Tests.State;
 
-public sealed class NodeCacheTests
+public sealed class TrieMemoryTests
 {
     [Fact]
     public void The_storage_of_a_contract_that_every_block_changes_does_not_pile_up_in_memory()
@@ -14,7 +14,7 @@ public sealed class NodeCacheTests
         const ulong SlotsEach = 10;
         using TemporaryFolder folder = new();
         using WorldState world = WorldState.Open(
-            folder.Path, new() { SyncMode = LmdbSyncMode.None, HistoryBlocks = 64, MaxCachedNodes = 10 });
+            folder.Path, new() { SyncMode = LmdbSyncMode.None, HistoryBlocks = 64 });
         StateLayer head = world.Flattened.TryExtend(ChangesOf(0), 0)!;
         for (ulong number = 1; number < Blocks; number++)
         {
@@ -23,7 +23,7 @@ public sealed class NodeCacheTests
             Assert.True(world.TryFlatten(settled, default));
         }
 
-        Assert.InRange(Count(head.Trie!.Slot.Node), 1, (int)(Blocks * SlotsEach / 50));
+        Assert.InRange(Count(head.Trie!.Node), 1, 100);
         world.Verify();
 
         static StateChanges ChangesOf(ulong number)
@@ -47,7 +47,7 @@ public sealed class NodeCacheTests
     private static int Count(TrieNode? node) => node switch
     {
         null => 0,
-        TrieBranch branch => 1 + branch.Nodes.Sum(Count),
-        _ => 1 + Count((node as AccountLeaf)?.Contract?.Storage),
+        TrieBranch branch => 1 + branch.Nodes[..].ToArray().Sum(Count),
+        _ => 1 + ((LeafRange)node).Fill([]).Sum(static leaf => Count(leaf.Storage)),
     };
 }

@@ -8,8 +8,8 @@ using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Tests.Building;
 
-/// <summary>Flashblocks with so many changes that their root is computed in parts, beside the execution.</summary>
-public sealed class OverlappedRootTests
+/// <summary>Flashblocks with many changes, on the real state.</summary>
+public sealed class PrefixRootTests
 {
     private static readonly Wallet[] Wallets = [.. Enumerable.Range(300, 8).Select(number => new Wallet(number))];
     private static readonly Address Contract = Address.Parse("0x00000000000000000000000000000000000c0de0");
@@ -24,7 +24,7 @@ public sealed class OverlappedRootTests
     public void Every_prefix_has_the_root_that_a_plain_computation_gives()
     {
         using TemporaryFolder folder = new();
-        using WorldState world = WorldState.Open(folder.Path, new WorldStateOptions { MapSize = 64 << 20 });
+        using WorldState world = WorldState.Open(folder.Path, new WorldStateOptions());
         ChunkFixture fixture = Fixture(out MemoryLayer genesis);
         WorldStateLayer parent = new(world.Flattened.TryExtend(genesis.ToChanges(), 7)!, 8);
         using ChunkBuilder builder = fixture.Builder(fixture.Plan with { Parent = parent });
@@ -58,7 +58,7 @@ public sealed class OverlappedRootTests
     public void After_a_transaction_that_threw_the_parts_before_it_are_computed_again()
     {
         using TemporaryFolder folder = new();
-        using WorldState world = WorldState.Open(folder.Path, new WorldStateOptions { MapSize = 64 << 20 });
+        using WorldState world = WorldState.Open(folder.Path, new WorldStateOptions());
         ChunkFixture fixture = Fixture(out MemoryLayer genesis);
         FailingLayer parent = new(new WorldStateLayer(world.Flattened.TryExtend(genesis.ToChanges(), 7)!, 8));
         int faults = 0;
@@ -106,8 +106,6 @@ public sealed class OverlappedRootTests
         public Hash256 Root => inner.Root;
 
         public IStateLayer Extend(StateChanges changes) => inner.Extend(changes);
-
-        public IStateExtension TryBeginExtension() => inner.TryBeginExtension();
 
         public bool TryGetAccount(in Address address, out Account account) =>
             address == Broken ? throw new IOException("The disk is broken.") : inner.TryGetAccount(in address, out account);

@@ -1,0 +1,42 @@
+using Cloud.Execution.State.Tries;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Execution.State;
+
+/// <summary>Compares all leaves, upper branches and code of a state's head with its root.</summary>
+internal static class StateCheck
+{
+    /// <exception cref="StateCorruptException">Something does not fit.</exception>
+    public static void Run(DiskState disk)
+    {
+        using DiskSnapshot snapshot = new(disk) { UsesCache = false };
+        HashSet<Hash256> codes = [Keccak256.OfEmpty];
+        Trie accounts = new(snapshot, default);
+        long strays = snapshot.CountLeaves() - Count(accounts, accounts.RootOf(snapshot.Extent.Head.StateRoot));
+        if (strays != 0)
+        {
+            throw new StateCorruptException($"The state has {strays} records that its root does not cover.");
+        }
+
+        // Reading a node compares it with its parent's reference.
+        long Count(Trie trie, TrieNode? node) => node switch
+        {
+            TrieBranch branch => Enumerable.Range(0, 16).Sum(nibble => Count(trie, trie.ChildOf(branch, nibble))),
+            LeafRange range => range.Fill([]).Sum(leaf => trie.IsAccounts ? 1 + CountSlots(leaf) : 1),
+            _ => 0,
+        };
+
+        long CountSlots(Leaf account)
+        {
+            ((_, _, Hash256 code), Hash256 root) = AccountRecord.FromStored(account.Value.Span);
+            if (codes.Add(code) && Keccak256.Hash(disk.GetCode(in code)) != code)
+            {
+                throw new StateCorruptException($"The code {code} does not match its hash.");
+            }
+
+            Trie storage = new(snapshot, account.Key);
+            return Count(storage, storage.RootOf(in root));
+        }
+    }
+}

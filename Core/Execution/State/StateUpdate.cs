@@ -1,0 +1,74 @@
+using Cloud.Execution.State.Tries;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Execution.State;
+
+/// <summary>What some changes make of a state. It is a pure function, so the caller may discard it.</summary>
+internal sealed class StateUpdate
+{
+    private readonly DiskSnapshot? _disk;
+    private readonly KeyValuePair<Address, AccountChange>[] _accounts;
+
+    /// <param name="disk">Has what is not in memory; null for the empty state.</param>
+    /// <param name="root">The accounts before.</param>
+    /// <param name="changes">What changes.</param>
+    /// <exception cref="StateCorruptException">The disk is of another fork, or damaged.</exception>
+    public StateUpdate(DiskSnapshot? disk, TrieNode? root, StateChanges changes)
+    {
+        (_disk, _accounts) = (disk, [.. changes.Accounts]);
+        TrieItem[] items = new TrieItem[_accounts.Length];
+        StateKeys.Batch keys = new(items, stackalloc byte[StateKeys.Batch.Room]);
+        foreach ((Address address, _) in _accounts)
+        {
+            keys.Add(in address);
+        }
+
+        keys.Finish();
+        Root = new Trie(disk, default).With(root, items, EditAccount);
+    }
+
+    /// <summary>The accounts afterwards; null for none.</summary>
+    public TrieNode? Root { get; }
+
+    /// <inheritdoc cref="LayerUpdate.StorageRoots"/>
+    public Dictionary<Address, Hash256> StorageRoots { get; } = [];
+
+    private Leaf EditAccount(in TrieItem item, in Leaf old)
+    {
+        (Address address, AccountChange change) = _accounts[item.Index];
+        Hash256 empty = Keccak256.OfEmptyRlpString;
+        Hash256 before = old.Value.IsEmpty ? empty : AccountRecord.FromStored(old.Value.Span).StorageRoot;
+        (Hash256 hash, TrieNode? storage) =
+            change.StorageCleared || change.After is null ? (empty, null) : (before, old.Storage);
+        if (change is { After: not null, Storage: { Count: > 0 } slots })
+        {
+            Trie trie = new(_disk, item.Key);
+            storage = With(trie, storage ?? trie.RootOf(in hash), slots);
+            hash = Trie.HashOf(storage);
+        }
+
+        if (hash != empty || before != empty)
+        {
+            StorageRoots.Add(address, hash);
+        }
+
+        return change.After is { } account
+            ? new Leaf(item.Key, new AccountRecord(account, hash).ToStored(), storage)
+            : default;
+    }
+
+    private static TrieNode? With(Trie trie, TrieNode? root, Dictionary<UInt256, UInt256> slots)
+    {
+        TrieItem[] items = new TrieItem[slots.Count];
+        UInt256[] values = [.. slots.Values];
+        StateKeys.Batch keys = new(items, stackalloc byte[StateKeys.Batch.Room]);
+        foreach (UInt256 slot in slots.Keys)
+        {
+            keys.Add(in slot);
+        }
+
+        keys.Finish();
+        return trie.With(root, items, (in item, in _) => new Leaf(item.Key, SlotValue.ToStored(in values[item.Index])));
+    }
+}

@@ -1,0 +1,140 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using Cloud.Execution.State;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Blocks;
+using Cloud.Storage;
+using Cloud.Storage.Lmdb;
+
+namespace Cloud.Migrations.Steps;
+
+/// <summary>Formats 1 to 5 keep a state in LMDB, with all branches of its trie.</summary>
+/// <remarks>The new files grow beside the old one, which is deleted last, and only if they give its root.</remarks>
+internal sealed class StateStep : IMigrationStep
+{
+    // A block's record has its root, its hash and the number of changed accounts, and then the changed keys.
+    private const int KeysAt = (2 * Hash256.Length) + sizeof(int);
+
+    public string Name => "converting the state";
+
+    public IEnumerable<(string Path, long Bytes)> FindDue(string folder)
+    {
+        // The last two are those of cloud claim and cloud prove.
+        string[] states = [ReplicaFolder.StateOf(ReplicaFolder.Name), ReplicaFolder.FollowerName, "claim", "state"];
+        return
+        [
+            .. from path in states.Select(name => Path.Combine(folder, name))
+               where LmdbEnvironment.Exists(path)
+               select (path, FileOf(path) is { Exists: true } file ? file.Length : 0),
+        ];
+    }
+
+    public void Run(string folder, string path, Action<double> progress)
+    {
+        progress(0);
+        LmdbEnvironment.CheckPages(path, StorageRemedy.Rebuild, long.MaxValue);
+        DeleteFiles(path, name => name is not (LmdbEnvironment.DataFileName or DirectoryLock.FileName));
+        try
+        {
+            LmdbOptions options = new() { IsReadOnly = true, Remedy = StorageRemedy.Rebuild };
+            using LmdbEnvironment old = LmdbEnvironment.Open(path, options);
+            using LmdbReadTransaction reading = old.BeginRead();
+            if (reading.FindDatabase("head") is { } names && Find(reading, names, "head"u8) is { } stored)
+            {
+                Convert(reading, names, StateHead.Read(stored), path, progress);
+            }
+        }
+        catch (Exception damage) when (damage is InvalidDataException or StateCorruptException)
+        {
+            string rule = (damage as StateCorruptException)?.Rule ?? $"The state is damaged: {damage.Message}.";
+            throw StorageDamage.Report(FileOf(path).FullName, rule, StorageRemedy.Rebuild);
+        }
+
+        DeleteFiles(path, static name => name == "lock.mdb");
+        FileOf(path).Delete();
+        DurableFolder.Flush(path);
+    }
+
+    private static FileInfo FileOf(string path) => new(Path.Combine(path, LmdbEnvironment.DataFileName));
+
+    private static void DeleteFiles(string path, Func<string, bool> isGone) =>
+        Array.ForEach([.. Directory.GetFiles(path).Where(file => isGone(Path.GetFileName(file)))], File.Delete);
+
+    private static byte[]? Find(LmdbTransaction old, LmdbDatabase table, ReadOnlySpan<byte> key) =>
+        old.TryGet(table, key, out ReadOnlySpan<byte> value) ? value.ToArray() : null;
+
+    private static LmdbDatabase TableOf(LmdbTransaction old, string name) =>
+        old.FindDatabase(name) ?? throw new InvalidDataException($"it lacks the table {name}");
+
+    private static void Convert(
+        LmdbTransaction old, LmdbDatabase names, StateHead head, string path, Action<double> progress)
+    {
+        using StateImport import = new(path);
+        CopyLeaves(old, import, share => progress(share / 2));
+        CopyHistory(old, import, head, share => progress((1 + share) / 2));
+        if (Find(old, names, "origin"u8) is { } origin)
+        {
+            import.SetOrigin(origin);
+        }
+
+        if (Find(old, names, "settled"u8) is { } settled)
+        {
+            import.Batch.Put(StateLayout.Settled, settled);
+        }
+
+        import.Finish(head);
+    }
+
+    private static void CopyLeaves(LmdbTransaction old, StateImport import, Action<double> progress)
+    {
+        using LmdbCursor code = old.OpenCursor(TableOf(old, "code"));
+        while (code.MoveNext())
+        {
+            import.Add(StateRecordKind.Code, new Hash256(code.Key), code.Value.ToArray());
+        }
+
+        using LmdbCursor accounts = old.OpenCursor(TableOf(old, "accounts"));
+        using LmdbCursor slots = old.OpenCursor(TableOf(old, "slots"));
+        for (bool hasSlot = slots.MoveToFirst(); accounts.MoveNext();)
+        {
+            import.Add(StateRecordKind.Account, new Hash256(accounts.Key), accounts.Value.ToArray());
+            for (; hasSlot && slots.Key.StartsWith(accounts.Key); hasSlot = slots.MoveNext())
+            {
+                import.Add(StateRecordKind.Slot, new Hash256(slots.Key[Hash256.Length..]), slots.Value.ToArray());
+            }
+
+            // Keys are hashes, so they spread evenly.
+            progress(accounts.Key[0] / 256.0);
+        }
+    }
+
+    private static void CopyHistory(LmdbTransaction old, StateImport import, StateHead head, Action<double> progress)
+    {
+        (LmdbDatabase blocks, LmdbDatabase accounts, LmdbDatabase slots) =
+            (TableOf(old, "blocks"), TableOf(old, "accountHistory"), TableOf(old, "slotHistory"));
+        byte[] number = new byte[sizeof(ulong)];
+        for (ulong block = head.OldestBlock; block <= head.BlockNumber; block++)
+        {
+            BinaryPrimitives.WriteUInt64BigEndian(number, block);
+            ReadOnlySpan<byte> record = Read(blocks, number);
+            int slotsAt = KeysAt + (Hash256.Length * BitConverter.ToInt32(record[(2 * Hash256.Length)..]));
+            Dictionary<LeafKey, byte[]> before = [];
+            foreach (Hash256 key in MemoryMarshal.Cast<byte, Hash256>(record[KeysAt..slotsAt]))
+            {
+                before[new LeafKey(default, key)] = Read(accounts, [.. Hash256.AsSpan(in key), .. number]);
+            }
+
+            foreach (LeafKey key in MemoryMarshal.Cast<byte, LeafKey>(record[slotsAt..]))
+            {
+                before[key] = Read(slots, [.. LeafKey.AsSpan(in key), .. number]);
+            }
+
+            import.Batch.PutBlock(head.OldestBlock, block, new Hash256(record[..Hash256.Length]), before);
+            import.Count(3L * record.Length);
+            progress((block - head.OldestBlock) / (head.BlockNumber - head.OldestBlock + 1.0));
+        }
+
+        byte[] Read(LmdbDatabase table, ReadOnlySpan<byte> key) =>
+            Find(old, table, key) ?? throw new InvalidDataException("its history is not whole");
+    }
+}
