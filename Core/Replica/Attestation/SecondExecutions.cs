@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Building;
+using Cloud.Execution.State;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Blocks;
@@ -49,13 +50,18 @@ internal sealed class SecondExecutions(
         PendingBlock block = session.Block!;
         if (session.Second is { } second)
         {
-            second.Add(block.Transactions[block.FirstNew..], block.Header);
+            second.Add(block.Transactions[block.FirstNew..], block.Header, (block.Changes[^1], block.State));
         }
         else
         {
             // A chunk that is resumed has earlier flashblocks, which the fork needs too.
-            session.Second = second =
-                Open(session.Slot, session.Chunk, pending.InHashOf(session), block.Header, block.Transactions);
+            session.Second = second = Open(
+                session.Slot,
+                session.Chunk,
+                pending.InHashOf(session),
+                block.Header,
+                block.Transactions,
+                block.Changes is [var only] ? (only, block.State) : null);
         }
 
         if (block.IsComplete)
@@ -179,17 +185,22 @@ internal sealed class SecondExecutions(
     }
 
     private SecondExecution Open(
-        ulong slot, uint index, Hash256? inHash, BlockHeader header, ImmutableArray<Transaction> transactions)
+        ulong slot,
+        uint index,
+        Hash256? inHash,
+        BlockHeader header,
+        ImmutableArray<Transaction> transactions,
+        (StateChanges, IStateLayer)? built = null)
     {
         if (pending.FindParent(header.ParentHash) is not { } parent)
         {
-            return Start(() => throw new ForkDiscardedException(header.Number));
+            return Start(_ => throw new ForkDiscardedException(header.Number));
         }
 
         if (parent.InHash is not { } before || inHash is not { } after
             || inbox.Expect(in before, index, in after) is not DepositOutcome.Expected deposits)
         {
-            return Start(() => throw new InvalidOperationException(
+            return Start(_ => throw new InvalidOperationException(
                 $"L1's inbox does not have the deposits of block {header.Number}."));
         }
 
@@ -200,12 +211,12 @@ internal sealed class SecondExecutions(
         {
             Deposits = deposits.Transactions,
         };
-        return Start(() => verifier.Open(parent.State, context, limits));
+        return Start(second => verifier.Open(new RepeatedLayer(parent.State, () => second.Built), context, limits));
 
-        SecondExecution Start(Func<ChunkVerification> open)
+        SecondExecution Start(Func<SecondExecution, ChunkVerification> open)
         {
             SecondExecution second = new(open, lane, OnProgress);
-            second.Add(transactions, header);
+            second.Add(transactions, header, built);
             return second;
         }
     }

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Execution.Building;
+using Cloud.Execution.State;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Blocks;
@@ -10,30 +12,34 @@ namespace Cloud.Replica.Verdicts;
 
 /// <summary>Executes a chunk that this process builds once more, part by part, on a fork of its own.</summary>
 /// <remarks>Called in turns only; the execution itself runs in the lane.</remarks>
-/// <param name="open">Forks the parent's state.</param>
+/// <param name="open">Begins the execution, on a state that asks it for <see cref="Built"/>.</param>
 /// <param name="lane">Runs the parts.</param>
 /// <param name="progressed">Called in a turn after each part, with whether it gave the builder's block hash.</param>
 internal sealed class SecondExecution(
-    Func<ChunkVerification> open, WorkLane lane, Action<bool, DateTimeOffset> progressed)
+    Func<SecondExecution, ChunkVerification> open, WorkLane lane, Action<bool, DateTimeOffset> progressed)
 {
-    private readonly Queue<(ImmutableArray<Transaction> Added, BlockHeader Header)> _waiting = [];
+    private readonly Queue<Part> _waiting = [];
     private readonly HashSet<Hash256> _agreed = [];
 
     // Released at the end, since it holds the parent's state.
-    private Func<ChunkVerification>? _open = open;
+    private Func<SecondExecution, ChunkVerification>? _open = open;
+    private Part? _running;
     private ChunkVerification? _verification;
     private ChunkCheck? _failure;
-    private bool _isRunning;
     private bool _isEnded;
+
+    /// <summary>What the builder has made of the part that is running. Read in the lane.</summary>
+    internal (StateChanges, IStateLayer)? Built => _running!.Built;
 
     /// <summary>Adds a part. <see cref="Run"/> starts it.</summary>
     /// <param name="added">The transactions after those of the parts before.</param>
     /// <param name="header">What the builder got for the block as if it ended here.</param>
-    internal void Add(ImmutableArray<Transaction> added, BlockHeader header)
+    /// <param name="built">The builder's changes of this part, and its state after them; null if unknown.</param>
+    internal void Add(ImmutableArray<Transaction> added, BlockHeader header, (StateChanges, IStateLayer)? built = null)
     {
         if (_failure is null && !_isEnded)
         {
-            _waiting.Enqueue((added, header));
+            _waiting.Enqueue(new Part(added, header, built));
         }
     }
 
@@ -41,7 +47,7 @@ internal sealed class SecondExecution(
     internal void End()
     {
         _isEnded = true;
-        if (!_isRunning && _waiting.Count == 0)
+        if (_running is null && _waiting.Count == 0)
         {
             _verification?.Dispose();
             (_verification, _open) = (null, null);
@@ -51,14 +57,14 @@ internal sealed class SecondExecution(
     /// <summary>Starts the next part, unless one is running.</summary>
     internal void Run()
     {
-        if (_isRunning || !_waiting.TryDequeue(out (ImmutableArray<Transaction> Added, BlockHeader Header) part))
+        if (_running is not null || !_waiting.TryDequeue(out Part? part))
         {
             return;
         }
 
-        _isRunning = true;
+        _running = part;
         lane.Enqueue(
-            () => (_verification ??= _open!())
+            () => (_verification ??= _open!(this))
                 .Append(part.Added, part.Header, DateTimeOffset.MaxValue, CancellationToken.None),
             OnExecuted);
     }
@@ -67,12 +73,12 @@ internal sealed class SecondExecution(
     internal ChunkCheck? Check(in Hash256 blockHash) =>
         _agreed.Contains(blockHash) ? new ChunkCheck(ChunkVerdict.Valid, blockHash)
         : _failure is { } failure ? failure with { BlockHash = blockHash }
-        : _isRunning || _waiting.Count > 0 ? null
+        : _running is not null || _waiting.Count > 0 ? null
         : new ChunkCheck(ChunkVerdict.InternalError, blockHash, "no part of the second execution ends with this block");
 
     private void OnExecuted(object result, DateTimeOffset now)
     {
-        _isRunning = false;
+        _running = null;
         if (result is VerificationResult.Valid valid)
         {
             _agreed.Add(valid.Chunk.Hash);
@@ -94,4 +100,7 @@ internal sealed class SecondExecution(
         Run();
         progressed(_failure is null, now);
     }
+
+    private sealed record Part(
+        ImmutableArray<Transaction> Added, BlockHeader Header, (StateChanges, IStateLayer)? Built);
 }
