@@ -167,7 +167,7 @@ internal sealed class ScheduleCommand(Terminal terminal, bool byCouncil)
         Argument<string> name = new("name")
         {
             Description = "Name of the L2's new rules, such as osaka. gas-N sets the gas target to N Mgas/s, "
-                + "gas-N-weighed also weighs the second provers' time, and data-N sets the data limit to N kB/s",
+                + "weighed-gas-N also weighs the second provers' time, and data-N sets the data limit to N kB/s",
         };
         Option<string?> at = new("--at") { Description = "Its time: Unix seconds, or such as 2027-03-01T12:00Z" };
         Option<bool> cancel = new("--cancel") { Description = "Take the fork off the contract's list" };

@@ -47,11 +47,12 @@ internal static class ChangeInput
         }
 
         // Nodes would stop at a mistyped one.
-        if (!cancels && name.Split('-')[0] is "gas" or "data" && !new L2Fork(id, 0).IsKnown)
+        if (!cancels && name.Split('-')[0] is "gas" or "weighed" or "data" && !new L2Fork(id, 0).IsKnown)
         {
             return new Refusal(
                 $"'{name}' sets no limit",
-                "give gas-N or data-N with N from 1 to 99999, and add a word such as -again to use a name twice");
+                "give gas-N, weighed-gas-N or data-N with N from 1 to 99999, "
+                    + "and add a word such as -again to use a name twice");
         }
 
         if (at is null != cancels)

@@ -28,13 +28,14 @@ internal sealed partial record CapacityFork(bool IsGas, ulong PerSecond)
     private const ulong Most = (1UL << 53) - 1;
 
     /// <summary>Whether slow gas includes prover gas from then on, for good. Derivation ignores that.</summary>
+    /// <remarks>It is a prefix, so that a node without that rule stops. Such a node would ignore a suffix.</remarks>
     internal bool IsWeighed { get; init; }
 
     /// <summary>Reads a name; null for one that sets no capacity.</summary>
     internal static CapacityFork? Of(string name) => Form().Match(name) is { Success: true, Groups: var parts }
-        ? new(parts[1].Value == "gas", ulong.Parse(parts[2].Value, CultureInfo.InvariantCulture))
+        ? new(parts[1].Value != "data", ulong.Parse(parts[2].Value, CultureInfo.InvariantCulture))
         {
-            IsWeighed = (parts[1].Value, parts[3].Value) is ("gas", "-weighed"),
+            IsWeighed = parts[1].Value == "weighed-gas",
         }
         : null;
 
@@ -71,6 +72,6 @@ internal sealed partial record CapacityFork(bool IsGas, ulong PerSecond)
         _ => $"a data limit of {PerSecond} kB/s",
     };
 
-    [GeneratedRegex(@"^(gas|data)-([1-9][0-9]{0,4})(-[a-z]+)?\z")]
+    [GeneratedRegex(@"^(gas|weighed-gas|data)-([1-9][0-9]{0,4})(-[a-z]+)?\z")]
     private static partial Regex Form();
 }

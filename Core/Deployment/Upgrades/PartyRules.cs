@@ -11,7 +11,7 @@ internal static class PartyRules
 
     private static readonly string SlowerProofs =
         $"second provers sustain {RollupCapacity.SecondProverMegagas} Mgas/s on one core, and only if their time is "
-        + $"weighed; schedule the fork gas-{RollupCapacity.SecondProverMegagas}-weighed too";
+        + $"weighed; schedule the fork weighed-gas-{RollupCapacity.SecondProverMegagas} too";
 
     /// <summary>Whether a change names provers, the standby, the council or the owner, or burdens provers.</summary>
     internal static bool Concern(GovernedChange change) => change.Parts().Any(static part => part
@@ -23,7 +23,7 @@ internal static class PartyRules
         details.Provers?.SecondCount > 0 && change.Parts().Any(OutrunsSecondProvers)
         && !state.Forks.Any(static fork => fork.Capacity is { IsWeighed: true })
             ? $"second provers sustain only {RollupCapacity.UnweighedMegagas} Mgas/s, unless the genesis file has "
-                + "weighsProverGas; end the fork's name with -weighed"
+                + "weighsProverGas; begin the fork's name with weighed-"
             : null;
 
     /// <summary>The faults and risks that a change adds. Those that are there already must not block a mend.</summary>

@@ -22,7 +22,7 @@ internal sealed class CapacityForks(Run run, Site site)
         JsonNode shown = await site.GovernAsync("show");
         _time = DateTimeOffset.UtcNow
             + TimeSpan.FromSeconds((1.2 * (double)shown["delaySeconds"]!) + (double)shown["exitSeconds"]!);
-        foreach (string name in (string[])[Either("gas-5-weighed", "gas-600"), Either("data-10", "data-900")])
+        foreach (string name in (string[])[Either("weighed-gas-5", "gas-600"), Either("data-10", "data-900")])
         {
             await site.GovernAsync("schedule", "fork", name, "--at", $"{_time.Value.ToUnixTimeSeconds()}");
         }

@@ -159,8 +159,10 @@ public sealed class SafeguardTests
     [InlineData("gas-15", false, true)]
     [InlineData("gas-15-again", false, true)]
     [InlineData("gas-1", false, false)]
-    [InlineData("data-15-weighed", false, false)]
-    [InlineData("gas-15-weighed", true, false)]
+    [InlineData("gas-15-weighed", false, true)]
+    [InlineData("weighed-data-15", false, false)]
+    [InlineData("weighed-gas-15", true, false)]
+    [InlineData("weighed-gas-15-again", true, false)]
     public void A_fork_weighs_prover_gas_by_its_name_and_a_higher_target_without_it_gets_a_warning(
         string name, bool isWeighed, bool warns)
     {

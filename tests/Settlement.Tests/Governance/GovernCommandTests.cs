@@ -97,7 +97,7 @@ public sealed class GovernCommandTests(Anvil anvil) : IClassFixture<Anvil>
         await StartAsync();
         (int code, string output, string errors) = await RunAsync("schedule fork gas-0 --at 2040-01-01T00:00Z");
         Assert.Equal((2, ""), (code, output));
-        Assert.Matches("^error: 'gas-0' sets no limit\n +give gas-N or data-N", errors);
+        Assert.Matches("^error: 'gas-0' sets no limit\n +give gas-N, weighed-gas-N or data-N", errors);
     }
 
     [Fact]

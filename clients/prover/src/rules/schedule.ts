@@ -20,7 +20,8 @@ export interface Rules {
   forks: readonly Fork[];
 }
 
-const limitName = /^(gas|data)-([1-9]\d{0,4})(-[a-z]+)?$/;
+// Only the committee weighs gas, so the prefix changes no limit.
+const limitName = /^(?:weighed-(?=gas))?(gas|data)-([1-9]\d{0,4})(-[a-z]+)?$/;
 
 export const forkName = (name: Hex): string => fromHex(name).toString('latin1').replace(/\0+$/, '');
 export const epochOf = (genesis: Genesis, slot: number): number => Math.floor(slot / genesis.slotsPerEpoch);
