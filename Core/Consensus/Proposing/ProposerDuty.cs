@@ -354,9 +354,6 @@ internal sealed partial class ProposerDuty(
         lists?.Open(build.Deadline, build.IsLast, this, _ended.Token);
         BuildOutcome outcome = await replica.Node.BuildAsync(request, this, _ended.Token);
         lists?.Close();
-
-        // The new block can have left a debt, or have paid it off.
-        Apply(Available);
         switch (outcome)
         {
             case BuildOutcome.Sealed sealedOne:
@@ -437,7 +434,9 @@ internal sealed partial class ProposerDuty(
             _chunks.Add(proposal);
             _hasChunks = true;
             attester.OnOwn(proposal);
-            NoteAttention();
+
+            // The new head can have left a debt of slow gas, or have paid it off.
+            Apply(Available);
             Apply(new ProposerInput.Stored());
         }
         else

@@ -96,7 +96,8 @@ internal sealed class BuilderSource(BuilderSession session, TransactionPool pool
     private void EndIfPoolIsNeeded()
     {
         if (session.HasPassed && session.Find(0) is null
-            && pool.HasPlainNextThat((entry, age) => entry.Anchor is null && age >= session.LongestHold && Fits(entry)))
+            && pool.HasPlainNextThat((entry, age) =>
+                entry.Anchor is null && age >= session.LongestHold && Fits(entry) && !MayBeHeld(entry)))
         {
             session.Fail(new(BuilderFaultKind.Empty, "its frames are empty while transactions wait"));
         }
@@ -110,9 +111,12 @@ internal sealed class BuilderSource(BuilderSession session, TransactionPool pool
 
     private bool Fits(PoolEntry entry) =>
         entry.Transaction.GasLimit <= Math.Min(session.Plan.Limits.Gas, session.Plan.MaxTransactionGas)
-        && (session.Plan.Context.Pace is not { Debt: > 0 } || entry.Transaction.Data.IsEmpty)
         && entry.Transaction.Raw.Length <= session.Plan.Limits.Data
         && entry.Transaction.MaxFeePerGas >= session.Plan.Context.BaseFeePerGas;
+
+    /// <summary>Whether a debt of slow gas can hold it back, which goes by its gas limit.</summary>
+    private bool MayBeHeld(PoolEntry entry) =>
+        session.Plan.Context.Pace is { Debt: > 0 } && entry.Transaction.GasLimit > IntrinsicGas.Base;
 
     /// <summary>A drop for room or age binds no builder. Any other one was the sender's wish, or is final.</summary>
     private bool IsAllowed(Transaction transaction)

@@ -54,6 +54,10 @@ public sealed class BlockRules(GenesisConfig genesis, ConsensusTimetable timetab
             ? new BlockRules(forked, timetable) { Governance = Governance }
             : this;
 
+    /// <summary>The limits by which a block's use is judged. A fork in its slot has not changed its gas.</summary>
+    internal GenesisConfig LimitsOf(BlockHeader block) =>
+        At(block.Timestamp).Genesis with { GasLimit = block.GasLimit };
+
     /// <summary>Says why this process does not know a slot's rules, and so must not build or execute it.</summary>
     /// <param name="slot">The slot.</param>
     /// <returns>Cause and remedy; null where it knows them for all of the slot's blocks.</returns>

@@ -15,6 +15,6 @@ internal sealed class TargetJudge(BlockRules rules, int chunksPerSlot, FeePolicy
     internal bool Overcharges(Bytes extraData, BlockHeader parent, in ChunkLimits used) =>
         FeeTarget.Decode(extraData) is { } target && rules.BaseFeeAfter(parent) is var baseFee && target > baseFee
         && policy.Highest is { } prices
-        && new HonestTarget(rules.At(parent.Timestamp).Genesis, chunksPerSlot)
+        && new HonestTarget(rules.LimitsOf(parent), chunksPerSlot)
             .Overcharges(target, policy.Terms().FloorAt(prices), baseFee, used);
 }

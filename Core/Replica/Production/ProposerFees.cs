@@ -38,7 +38,7 @@ internal sealed class ProposerFees(BlockRules rules, int chunksPerSlot, FeePolic
 
     /// <summary>The extraData of a new chunk.</summary>
     internal Bytes ExtraDataAfter(ParentState parent) => Floor is { } floor
-        ? FeeTarget.Encode(new HonestTarget(rules.At(parent.Header.Timestamp).Genesis, chunksPerSlot)
+        ? FeeTarget.Encode(new HonestTarget(rules.LimitsOf(parent.Header), chunksPerSlot)
             .For(floor, rules.BaseFeeAfter(parent.Header), parent.Used))
         : default;
 

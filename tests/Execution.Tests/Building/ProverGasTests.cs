@@ -65,6 +65,17 @@ public sealed class ProverGasTests
     }
 
     [Fact]
+    public void Code_that_runs_out_of_gas_at_once_counts_at_most_the_highest_weight_of_the_gas_spent()
+    {
+        // Without call data it calls itself 40 times with one byte and 40 gas. That ends in front of 200 TLOADs.
+        string loop = "36601c57" + "6028" + "5b" + "5f5f60015f306028fa50" + "60019003" + "80600657" + "000000";
+        BuiltChunk chunk = Run(Convert.FromHexString(loop + "5b5f" + string.Concat(Enumerable.Repeat("5c", 200))));
+
+        Assert.InRange(chunk.Used.Gas, 25_000UL, 35_000UL);
+        Assert.Equal(25 * chunk.Used.Gas, chunk.Used.SlowGas);
+    }
+
+    [Fact]
     public void Long_code_counts_the_same_in_pieces_and_translated_whole()
     {
         byte[] code = Convert.FromHexString(string.Concat(Enumerable.Repeat("5f515033505a50", 999)));

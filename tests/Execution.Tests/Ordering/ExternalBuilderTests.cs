@@ -196,6 +196,31 @@ public sealed class ExternalBuilderTests
         Assert.Equal(isEmpty ? BuilderFaultKind.Empty : null, _external.Fault?.Kind);
     }
 
+    [Theory]
+    [InlineData(21_000, 0, true, true)]
+    [InlineData(100_000, 4, true, false)]
+    [InlineData(1_000_000, 4, false, false)]
+    [InlineData(1_000_000, 0, false, false)]
+    public void Under_a_debt_empty_frames_are_a_fault_only_if_a_transfer_waits(
+        ulong gas, int dataLength, bool isIncluded, bool isFault)
+    {
+        // The base fee keeps out the two transfers that wait in every test.
+        _chain.Context = _chain.Context with
+        {
+            Pace = ProverPace.First(_chain.Context.GasLimit) with { Debt = _chain.Context.GasLimit },
+            BaseFeePerGas = Dear.MaxFeePerGas + 1,
+        };
+        Transaction waiting = Carol.Send(0, cap: 1_000, gas: gas, dataLength: dataLength);
+        _chain.Add(waiting);
+        _chain.Time.Advance(TimeSpan.FromSeconds(2));
+        DateTimeOffset now = _chain.Time.GetUtcNow();
+        _chain.Schedule = new(now, now + TimeSpan.FromSeconds(2), ChunkFixture.Interval);
+        Pass();
+
+        Assert.Equal(isIncluded ? [waiting.Hash] : [], HashesOf(Build(index => [Frame(index)])));
+        Assert.Equal(isFault ? BuilderFaultKind.Empty : null, _external.Fault?.Kind);
+    }
+
     [Fact]
     public void A_builder_gives_up_a_transaction_that_four_payloads_in_a_row_had_in_vain()
     {

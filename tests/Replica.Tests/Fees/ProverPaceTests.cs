@@ -1,7 +1,9 @@
 using Cloud.Deployment.Fees;
 using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Governance;
 using Cloud.Execution.Building;
 using Cloud.Protocol.Attesting;
+using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
@@ -95,6 +97,56 @@ public sealed class ProverPaceTests
             new Flashblock(_rollup.Genesis.Context, payload, _rollup.Sign(Proposer, payload.Statement))));
         await Task.Delay(TimeSpan.FromSeconds(1), _time);
         Assert.Equal(isShown, voter.Node.View.Pending is not null);
+    });
+
+    [Fact]
+    public void A_node_asks_for_empty_blocks_until_the_debt_lets_a_call_in() => Run(async () =>
+    {
+        TestNode node = await TestNode.OpenAsync(_rollup, _time);
+        await node.SubmitAsync(Call(0));
+        await node.BuildAsync(1, 0);
+        Hash256 held = await node.SubmitAsync(Call(1));
+        uint index = 1;
+        for (; node.Node.AwaitsLowerBaseFee; index++)
+        {
+            Assert.Empty((await node.BuildAsync(1, index)).Header.Transactions);
+        }
+
+        Assert.Equal([held], (await node.BuildAsync(1, index)).Header.Transactions);
+    });
+
+    [Theory]
+    [InlineData(2, 0)]
+    [InlineData(1, 1)]
+    public void The_target_at_a_gas_fork_follows_the_limit_of_the_parent(ulong slot, uint index) => Run(async () =>
+    {
+        // Either time gives slot 2 a limit of which the parent would use less than half.
+        using TemporaryFolder folder = new();
+        ulong time = _rollup.Timetable.Consensus.ChunkTimestamp(slot, index);
+        string file = Path.Combine(folder.Path, "forks");
+        new ForkFile(1, [new(L2Fork.IdOf("gas-600")!.Value, time)]) { FixedUntil = time + 1_000 }.Write(file);
+        GovernanceWatch forks = new(null!, _rollup.Genesis.Rollup, _rollup.Genesis.Chain, file);
+        forks.Recall();
+        TestNode proposer = await TestNode.OpenAsync(_rollup, _time, governance: forks);
+        TestNode voter = await TestNode.OpenAsync(_rollup, _time, governance: forks);
+        foreach (TestNode node in (TestNode[])[proposer, voter])
+        {
+            // So low that the voter accepts only a rise which the parent's use explains.
+            node.Node.Fees.Terms = static () => new FeeTerms(200, 1_000, 1_000);
+            node.Node.Fees.Add(new L1Prices(0, 1));
+        }
+
+        await proposer.SubmitAsync(Call(0));
+        ChunkProposal[] chunks =
+            [await proposer.BuildAsync(1, 0), await proposer.BuildAsync(1, 1), await proposer.BuildAsync(2, 0)];
+
+        BlockHeader first = chunks[^1].Header.Block;
+        Assert.Equal(80 * BlockGas, first.GasLimit);
+        Assert.True(FeeTarget.Decode(first.ExtraData) is { } target && target > first.BaseFeePerGas);
+        foreach (ChunkProposal chunk in chunks)
+        {
+            Assert.Equal(ChunkVerdict.Valid, await VerdictAsync(voter, proposer.Node.View.Complete(chunk)));
+        }
     });
 
     /// <summary>A slot has room for twelve calls of the contract.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Governance;
 using Cloud.Duties.Alarms;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Crypto;
@@ -60,11 +61,11 @@ internal sealed class TestNode : IFlashblockPublisher
 
     public static async Task<TestNode> OpenAsync(
         NodeRollup rollup, ManualTime time, IChainStorage? storage = null, IJournal? journal = null, IFeedSource? source = null, ReplicaOptions? options = null, IWorkRunner? work = null,
-        AlarmRegistry? alarms = null)
+        AlarmRegistry? alarms = null, GovernanceWatch? governance = null)
     {
         storage ??= new MemoryChainStorage();
         journal ??= new MemoryJournal();
-        ReplicaServices services = new() { Time = time, Work = work ?? new InlineWorkRunner(), Storage = storage, Journal = journal, Source = source, Alarms = alarms };
+        ReplicaServices services = new() { Time = time, Work = work ?? new InlineWorkRunner(), Storage = storage, Journal = journal, Source = source, Alarms = alarms, Governance = governance };
 
         // Chunks come alone here, and nobody waits for their flashblocks.
         options ??= new ReplicaOptions { Feed = new FeedOptions { SealedPatience = TimeSpan.Zero } };

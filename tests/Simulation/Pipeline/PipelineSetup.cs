@@ -105,6 +105,9 @@ public sealed record PipelineSetup
     /// <summary>Most gas of a slot, and of a block; null for the default.</summary>
     public ulong? SlotGas { get; init; }
 
+    /// <summary>Whether slow gas includes the time of second provers.</summary>
+    public bool WeighsProverGas { get; init; }
+
     /// <summary>Null for a chain that stays on Prague, where one transaction may fill a block.</summary>
     public ulong? OsakaTime { get; init; } = 0;
 

@@ -82,6 +82,7 @@ public sealed partial class SimulatedPipeline
             Committee = new CommitteeRules(setup.EpochSlots, setup.Validators, 2, 2),
             Validators = Validators,
             Batches = setup.Batches,
+            WeighsProverGas = setup.WeighsProverGas,
             Backlog = Bounds is not null && setup.Defect == PlantedDefect.IgnoresForcedInclusion
                 ? new BacklogRules(100, 108)
                 : Bounds,
