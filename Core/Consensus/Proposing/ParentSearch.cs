@@ -29,6 +29,10 @@ internal sealed partial class ParentSearch(
     private DateTimeOffset? _missesSince;
     private DateTimeOffset? _warnAt;
 
+    /// <summary>Until when the slot's first flashblock reaches another silo while the next slot waits for it.</summary>
+    internal DateTimeOffset ShowsBy =>
+        Times.FrameStart(slot + 1) + rollup.Timetable.LimitWait(rollup.Timetable.Budgets.Init);
+
     private ConsensusTimetable Times => rollup.Timetable.Consensus;
 
     /// <summary>Waits for the parent.</summary>

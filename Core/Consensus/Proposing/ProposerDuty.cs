@@ -349,7 +349,9 @@ internal sealed partial class ProposerDuty(
             build.IsResumed,
             Math.Max(1, rollup.Timetable.ChunksPerSlot - build.SubSlot))
         {
-            IsOnHeadOnly = begins && FindShownParent() is null,
+            Beginning = build.Index == 0 && FindShownParent() is null
+                ? new(rollup.LocksNameBlobs, sync.IsOnlyProcess ? null : parentSearch.ShowsBy)
+                : null,
         };
         lists?.Open(build.Deadline, build.IsLast, this, _ended.Token);
         BuildOutcome outcome = await replica.Node.BuildAsync(request, this, _ended.Token);

@@ -49,6 +49,9 @@ public sealed class FlashblockFollower
     /// <summary>Whether an open chunk stays although a later slot begins at its height or below.</summary>
     internal Func<PendingChunk, ulong, DateTimeOffset, bool> IsKept { get; init; } = static (_, _, _) => false;
 
+    /// <summary>Whether a slot's flashblocks come too late to be shown, although they fit.</summary>
+    internal Func<ulong, bool> IsDisplaced { get; init; } = static _ => false;
+
     /// <summary>When <see cref="Tick"/> has something to do at the earliest.</summary>
     /// <returns>Null where nothing is missing.</returns>
     public DateTimeOffset? NextDeadline() => _wants.Count == 0 ? null : _wants.Values.Min(want => want.NextAt < want.Deadline ? want.NextAt : want.Deadline);
@@ -172,6 +175,9 @@ public sealed class FlashblockFollower
         FlashblockDecision decision = FlashblockSequence.Decide([.. Pending], _headNumber, _headHash, payload);
         switch (decision)
         {
+            case FlashblockDecision.Extend or FlashblockDecision.Open or FlashblockDecision.Replace
+                when IsDisplaced(payload.Slot):
+                return new FeedOutcome.Decided(new FlashblockDecision.Stale());
             case FlashblockDecision.Extend:
                 _open[^1].Extend(flashblock);
                 Show(flashblock, now);

@@ -13,7 +13,38 @@ namespace Cloud.Replica.Head;
 internal sealed class RunningSlot(BlockTree tree, PendingChunks pending, ConsensusTimetable timetable)
 {
     /// <summary>The slot that a proposer here has begun, with its parent. It may have shown nothing yet.</summary>
-    internal (ulong Slot, Hash256 Parent)? Own { get; set; }
+    internal OwnSlot? Own { get; set; }
+
+    /// <summary>A proposer here builds a slot's first chunk. A stalled one takes no later slot's place back.</summary>
+    internal OwnSlot Begin(ulong slot, Hash256 parent, DateTimeOffset now)
+    {
+        OwnSlot begun = Own is { } same && (same.Slot, same.Parent) == (slot, parent) ? same : new(slot, parent);
+
+        // A slot whose frame is still to come has begun before the clock went back.
+        if (Own is not { } own || own.Slot <= slot || now < timetable.FrameStart(own.Slot))
+        {
+            Own = begun;
+        }
+
+        return begun;
+    }
+
+    /// <summary>Whether a proposer here has begun a later slot, which would replace this one's flashblocks.</summary>
+    /// <remarks>It has no deadline, because both builds can stall for any time.</remarks>
+    internal bool IsDisplaced(ulong slot) =>
+        Own is { } own && own.Slot > slot && FindEndBefore(own.Slot) == own.Parent;
+
+    /// <summary>Whether a slot that is built here keeps its place. The next one gives way until it signs.</summary>
+    /// <remarks>It gives way to no flashblock from outside, or a faulty proposer could end all its windows.</remarks>
+    internal bool KeepPlace(ulong slot)
+    {
+        if (Own is { } next && next.Slot == slot + 1 && next.TryGiveWay())
+        {
+            Own = null;
+        }
+
+        return !IsDisplaced(slot);
+    }
 
     /// <summary>Whether a chunk of an earlier slot would stand beside the running one.</summary>
     internal bool Refuses(ChunkHeader chunk, Hash256 block, DateTimeOffset now) =>
@@ -71,4 +102,30 @@ internal sealed class RunningSlot(BlockTree tree, PendingChunks pending, Consens
         tree.Chain.FirstOrDefault(block => block.Slot >= slot)?.Header.ParentHash
         ?? pending.Above(tree.Head.Hash).FirstOrDefault(block => block.Slot >= slot)?.Header.ParentHash
         ?? tree.Head.Hash;
+}
+
+/// <summary>A slot that a proposer here has begun. It either signs on its parent, or gives way.</summary>
+/// <remarks>Safe for several threads, so that the first flashblock waits for no turn before it is signed.</remarks>
+internal sealed class OwnSlot(ulong slot, Hash256 parent)
+{
+    private Stage _stage;
+
+    private enum Stage
+    {
+        Building,
+        Signing,
+        GivenWay,
+    }
+
+    internal ulong Slot => slot;
+
+    internal Hash256 Parent => parent;
+
+    internal bool TrySign() => TryMove(Stage.Signing);
+
+    internal bool TryGiveWay() => TryMove(Stage.GivenWay);
+
+    private bool TryMove(Stage next) =>
+        Interlocked.CompareExchange(ref _stage, next, Stage.Building) is var before
+        && (before == Stage.Building || before == next);
 }

@@ -322,6 +322,12 @@ internal sealed class ChainEngine
     /// <summary>Whether a chunk was tried, and has not joined the chain.</summary>
     internal bool HasFailed(ChunkHeader chunk) => _chunks.Find(chunk) is { State: ChunkWorkState.Done };
 
+    /// <summary>Whether an open chunk is being sealed at the flashblocks that it had.</summary>
+    internal bool IsSealing(ulong slot, uint chunk) => _chunks.Waiting(
+        ChunkWorkState.Execution,
+        work => work.Origin == ChunkOrigin.Adoption && (work.Header.Slot, work.Header.Index) == (slot, chunk))
+        .Length > 0;
+
     /// <summary>Moves the backlog up to a slot to the storage.</summary>
     internal void Park(ulong slot, DateTimeOffset now)
     {
@@ -452,6 +458,7 @@ internal sealed class ChainEngine
         {
             IsKept = (open, later, now) => !_journal.IsReplaying && later != _running.Own?.Slot
                 && _running.HasTime(open.Slot, open.Chunk, now),
+            IsDisplaced = _running.IsDisplaced,
         };
 
     private void MoveHead(List<ExecutedBlock> removed, List<ExecutedBlock> added, DateTimeOffset now)

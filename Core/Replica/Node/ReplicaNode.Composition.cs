@@ -185,7 +185,7 @@ public sealed partial class ReplicaNode
             services.Alarms);
 
         // Production.
-        _production = new ProductionHandler(_own, _terms, _engine, _tree, _second, _journal);
+        _production = new ProductionHandler(_own, _terms, _engine, _tree, _running, _second, _journal);
         Builder = services.Builder;
         _producer = new ChunkProducer(
             genesis, timetable, time, _work, _lane, _turns, Pool, Senders, _own, _production, _evmFaults, Builder);

@@ -25,6 +25,11 @@ public sealed record BuildRequest(
     bool IsResumed = false,
     int ChunksLeft = 1)
 {
-    /// <summary>Whether the window goes unused if the parent is no longer the head.</summary>
-    internal bool IsOnHeadOnly { get; init; }
+    /// <summary>Set if nothing of the slot is shown. The window goes unused if its place is no longer free.</summary>
+    internal SlotBeginning? Beginning { get; init; }
 }
+
+/// <summary>The terms on which a slot shows its first flashblock.</summary>
+/// <param name="AdoptsOpen">Whether nodes seal an earlier slot's open chunk, however late it is.</param>
+/// <param name="ShowsBy">When another process may begin the next slot in its place; null if none does.</param>
+internal sealed record SlotBeginning(bool AdoptsOpen, DateTimeOffset? ShowsBy);

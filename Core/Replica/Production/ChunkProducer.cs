@@ -40,7 +40,7 @@ internal sealed class ChunkProducer(
         {
             while (true)
             {
-                (BuildOutcome? refusal, BuildPlan? plan) = await turns.AskAsync(now => ownChunks.Prepare(request, now));
+                (BuildOutcome? refusal, BuildPlan? plan) = await turns.AskAsync(now => handler.Prepare(request, now));
                 if (refusal is not null)
                 {
                     return refusal;
@@ -151,6 +151,13 @@ internal sealed class ChunkProducer(
                             throw new OperationCanceledException();
                         }
 
+                        if (plan.Begun?.TrySign() == false)
+                        {
+                            // The slot before has taken the place meanwhile, and a later window builds on it.
+                            ended = BuildOutcome.TooFewTransactions.Instance;
+                            throw new OperationCanceledException();
+                        }
+
                         FlashblockPayload payload = new(
                             request.Slot,
                             request.Producer,
@@ -206,7 +213,7 @@ internal sealed class ChunkProducer(
                 ended = await turns.AskAsync(
                     now => token.IsCancellationRequested
                         ? BuildOutcome.Stopped.Instance
-                        : handler.Publish(flashblock, built.Prefix, now),
+                        : handler.Publish(flashblock, built.Prefix, request.Beginning, now),
                     isUrgent: true);
                 if (ended is not null)
                 {

@@ -54,15 +54,19 @@ internal sealed class OwnChunks(
     internal bool IsIntended(FlashblockPayload payload) => _intended.GetValueOrDefault((payload.Slot, payload.Chunk))?.Hash == payload.Hash;
 
     /// <summary>What a chunk is built from; both null where its deposits have to be waited for.</summary>
-    internal (BuildOutcome? Refusal, BuildPlan? Plan) Prepare(BuildRequest request, DateTimeOffset now)
+    internal (BuildOutcome? Refusal, BuildPlan? Plan) Prepare(
+        BuildRequest request, ulong? sealable, DateTimeOffset now)
     {
         if (rules.FindObstacle(request.Slot) is { } obstacle)
         {
             return (new BuildOutcome.CannotResume(obstacle), null);
         }
 
-        // Its first flashblock would not be shown, and that position cannot be signed again.
-        if (request.IsOnHeadOnly && request.Parent != tree.Head.Hash)
+        // The parent was chosen in an earlier turn. The place must still be free, because the first flashblock cannot
+        // be signed again.
+        if (request.Beginning is { } beginning
+            && (request.Parent != tree.Head.Hash || (beginning.AdoptsOpen && sealable < request.Slot)
+                || FindAwaited(request.Slot, sealable is not null, now) is not null))
         {
             return (BuildOutcome.TooFewTransactions.Instance, null);
         }
@@ -81,7 +85,13 @@ internal sealed class OwnChunks(
             session = intended is null ? null : new PendingSession(new Flashblock(context, intended, default));
         }
 
-        running.Own = request.Index == 0 ? (request.Slot, parent.Hash) : running.Own;
+        OwnSlot? first = request.Index == 0 ? running.Begin(request.Slot, parent.Hash, now) : null;
+        if (session is not null)
+        {
+            // A resumed chunk is signed already.
+            first?.TrySign();
+        }
+
         if (ChooseDeposits(request, parent, session, emitted?.Transactions ?? again) is not var (deposits, inHash))
         {
             return (null, null);
@@ -135,7 +145,7 @@ internal sealed class OwnChunks(
         }
 
         chunk = order?.Apply(chunk, request.Slot, before) ?? chunk;
-        return (null, new BuildPlan(chunk, before.ToImmutable(), intended, emitted?.Flashblocks[^1].Payload.Hash ?? default, used, inHash));
+        return (null, new BuildPlan(chunk, before.ToImmutable(), intended, emitted?.Flashblocks[^1].Payload.Hash ?? default, used, inHash, first));
     }
 
     /// <summary>Keeps a chunk that is built, until it is signed.</summary>
@@ -229,26 +239,37 @@ internal sealed class OwnChunks(
             return new ParentChoice.TooDeep(openSlots, limit);
         }
 
-        // Flashblocks are no parent, since their proposer may never sign the chunk. Nothing is built beside them either,
-        // until the nodes have had the time to seal it. The seal ends that wait once the slot is skipped.
-        PendingBlock? open = FindShown();
-        ConsensusTimetable times = isSealable ? timetable.Consensus : timetable.Consensus.BetweenOperators;
-        if (open is not null && open.Slot < slot
-            && now - timetable.Budgets.OrphanTolerance <= times.ReceiveDeadline(open.Slot))
+        if (FindAwaited(slot, isSealable, now) is { } awaited)
         {
-            return new ParentChoice.ChunkOpen(open.Slot, open.Chunk);
-        }
-
-        // What was about to be signed when the process ended may be signed: its slot comes first, and goes on with it.
-        if (open is null
-            && _intended.Values.FirstOrDefault(own => own.Slot < slot && own.Base?.ParentHash == head.Hash) is { } intended
-            && now <= timetable.Deadlines(intended.Slot).Orphaned)
-        {
-            return new ParentChoice.ChunkOpen(intended.Slot, intended.Chunk);
+            return awaited;
         }
 
         (Hash256 checkpoint, bool isExpected) = checkpoints.EndingWith(head);
         return new ParentChoice.Chosen(head.Id, headSlot, checkpoint, isExpected, tree.Tips.FirstSkipped);
+    }
+
+    /// <summary>An earlier slot's chunk on the head, beside which a slot must not begin yet.</summary>
+    private ParentChoice.ChunkOpen? FindAwaited(ulong slot, bool isSealable, DateTimeOffset now)
+    {
+        // Flashblocks are no parent, since their proposer may never sign the chunk. Nothing is built beside them
+        // either, until the nodes have had the time to seal it. The seal ends that wait once the slot is skipped.
+        // A first flashblock counts while it is executed, since its proposer's silo has shown it.
+        Hash256 head = tree.Head.Hash;
+        if (pending.StandingOn(head).FirstOrDefault(
+            one => !one.IsBroken && (one.Block is not null || one.IsExecuting) && !tree.Tips.IsOver(one.Slot))
+            is { } open)
+        {
+            ConsensusTimetable times = isSealable ? timetable.Consensus : timetable.Consensus.BetweenOperators;
+            return open.Slot < slot && now - timetable.Budgets.OrphanTolerance <= times.ReceiveDeadline(open.Slot)
+                ? new(open.Slot, open.Chunk)
+                : null;
+        }
+
+        // What was about to be signed when the process ended may be signed: its slot comes first, and goes on with it.
+        return _intended.Values.FirstOrDefault(own => own.Slot < slot && own.Base?.ParentHash == head) is { } intended
+            && now <= timetable.Deadlines(intended.Slot).Orphaned
+                ? new(intended.Slot, intended.Chunk)
+                : null;
     }
 
     /// <summary>The chunk under construction on the head, as it is if it ends at its newest flashblock.</summary>
@@ -341,5 +362,7 @@ internal sealed class OwnChunks(
 /// <param name="Previous">Hash of the newest flashblock that was shown; zero for none.</param>
 /// <param name="UsedBelow">What the slot's chunks below use.</param>
 /// <param name="InHash">The running hash of the inbox that the chunk names.</param>
+/// <param name="Begun">The slot that the chunk begins; null for a later chunk.</param>
 internal sealed record BuildPlan(
-    ChunkPlan Chunk, ImmutableArray<EmittedFlashblock> Emitted, FlashblockPayload? Intended, Hash256 Previous, ChunkLimits UsedBelow, Hash256 InHash);
+    ChunkPlan Chunk, ImmutableArray<EmittedFlashblock> Emitted, FlashblockPayload? Intended, Hash256 Previous, ChunkLimits UsedBelow, Hash256 InHash,
+    OwnSlot? Begun);

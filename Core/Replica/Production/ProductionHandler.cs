@@ -15,7 +15,8 @@ namespace Cloud.Replica.Production;
 
 /// <summary>The steps of block production that read or change the chain. Called in turns only.</summary>
 internal sealed class ProductionHandler(
-    OwnChunks own, OwnTerms terms, ChainEngine engine, BlockTree tree, SecondExecutions second, NodeJournal journal)
+    OwnChunks own, OwnTerms terms, ChainEngine engine, BlockTree tree, RunningSlot running, SecondExecutions second,
+    NodeJournal journal)
 {
     private volatile bool _isSynced = true;
 
@@ -34,16 +35,20 @@ internal sealed class ProductionHandler(
         : tree.Tips.IsBehindLocks ? new ParentChoice.NotSynced("this node lacks the chunks of a locked checkpoint")
         : own.ChooseParent(slot, isSealable: FindSealable() is not null, now);
 
+    /// <inheritdoc cref="OwnChunks.Prepare"/>
+    internal (BuildOutcome? Refusal, BuildPlan? Plan) Prepare(BuildRequest request, DateTimeOffset now) =>
+        own.Prepare(request, request.Beginning is null ? null : FindSealable()?.Header.Slot, now);
+
     /// <summary>The open chunk as it ends at its newest flashblock; null for none, or if that is invalid.</summary>
     internal ChunkProposal? FindSealable() =>
         own.FindOpen() is { } chunk && !engine.HasFailed(chunk.Header) ? chunk : null;
 
     /// <summary>Journals a flashblock. It must not be signed before the turn is durable.</summary>
-    /// <returns>False if another one may be signed at its position.</returns>
+    /// <returns>False if another one may be signed at its position, or if it would not be shown.</returns>
     internal bool Intend(FlashblockPayload payload, DateTimeOffset now)
     {
         // A compaction puts the term behind the flashblocks that it keeps, so a replay refuses none of them.
-        if (!terms.TryClaim(payload))
+        if (!running.KeepPlace(payload.Slot) || !terms.TryClaim(payload))
         {
             return false;
         }
@@ -56,11 +61,21 @@ internal sealed class ProductionHandler(
 
     /// <summary>Publishes a flashblock that this node built and signed.</summary>
     /// <returns>Null if it is shown. Otherwise how the build ends, and the signature must not leave.</returns>
-    internal BuildOutcome? Publish(Flashblock flashblock, ChunkPrefix built, DateTimeOffset now)
+    internal BuildOutcome? Publish(
+        Flashblock flashblock, ChunkPrefix built, SlotBeginning? beginning, DateTimeOffset now)
     {
-        if (!terms.TryClaim(flashblock.Payload))
+        FlashblockPayload payload = flashblock.Payload;
+        if (!terms.TryClaim(payload))
         {
-            return new BuildOutcome.SigningRefused(flashblock.Payload.Index);
+            return new BuildOutcome.SigningRefused(payload.Index);
+        }
+
+        // A later slot would break its promises: by beginning on another silo, by adopting the chunk without this
+        // flashblock, or by beginning here.
+        if ((payload.Index == 0 && now > beginning?.ShowsBy) || engine.IsSealing(payload.Slot, payload.Chunk)
+            || !running.KeepPlace(payload.Slot))
+        {
+            return new BuildOutcome.Superseded(new FeedOutcome.Decided(new FlashblockDecision.Stale()));
         }
 
         bool isJournaled = false;
@@ -70,7 +85,7 @@ internal sealed class ProductionHandler(
         void Shown(ulong slot, uint chunk)
         {
             own.Shown(slot, chunk);
-            terms.Journaled(flashblock.Payload);
+            terms.Journaled(payload);
             isJournaled = true;
         }
     }
@@ -82,6 +97,11 @@ internal sealed class ProductionHandler(
         if (tree.Find(in hash)?.Proposal?.Header.Hash == proposal.Header.Hash)
         {
             return AdoptOutcome.Adopted.Instance;
+        }
+
+        if (running.Refuses(proposal.Header, hash, now))
+        {
+            return new AdoptOutcome.Refused(new ChainOutcome.Ignored(ChainIgnoreReason.Overtaken));
         }
 
         if (own.FindBuilt(proposal, in hash) is not { } block)
