@@ -61,6 +61,50 @@ public sealed class FixtureTests(PreconfFixture chain) : IClassFixture<PreconfFi
     }
 
     [Fact]
+    public async Task The_next_block_has_the_time_that_a_test_sets_at_each_place_of_a_slot()
+    {
+        Web3 customer = await chain.NewAccountAsync(ether: 9, Cancel);
+        DateTimeOffset time = DateTimeOffset.FromUnixTimeSeconds(chain.Host.Clock.GetUtcNow().ToUnixTimeSeconds());
+
+        // Each is a second more than whole slots: near ones, and ones beyond a rest of the chain.
+        foreach (int seconds in (int[])[61, 13, 2_678_401, 3601, 13, 172_801])
+        {
+            await chain.SetNextBlockTimeAsync(time = time.AddSeconds(seconds), Cancel);
+            await Task.Delay(DevChain.Plan.Slot, TimeProvider.System, Cancel);
+            string hash = seconds == 13
+                ? await chain.SendAsAsync(Shop, Shop, 0, cancellationToken: Cancel)
+                : await PayAsync(customer);
+
+            // Only a running clock seals a block.
+            while (chain.Host.Replica.View.FindTransaction(Hash256.Parse(hash)) is not { Block.IsPending: false })
+            {
+                await Task.Delay(50, Cancel);
+            }
+
+            ulong stamp = chain.Host.Replica.View.FindTransaction(Hash256.Parse(hash))!.Block.Header.Timestamp;
+            Assert.Equal(time.ToUnixTimeSeconds(), (long)stamp);
+        }
+    }
+
+    [Theory]
+    [InlineData(4)]
+    [InlineData(100_000)]
+    public async Task Mining_keeps_its_count_and_its_interval_within_a_slot(int interval)
+    {
+        await chain.MineAsync(0, Cancel);
+        ulong first = chain.Host.Replica.View.Latest.Number + 1;
+
+        await chain.MineAsync(4, TimeSpan.FromSeconds(interval), Cancel);
+
+        ReplicaView view = chain.Host.Replica.View;
+        Assert.Equal(first + 3, view.Latest.Number);
+        Assert.All(Enumerable.Range(1, 3), later => Assert.InRange(
+            (long)(view.FindHeader(first + (ulong)later)!.Timestamp - view.FindHeader(first)!.Timestamp),
+            later * interval,
+            (later * interval) + 5));
+    }
+
+    [Fact]
     public async Task A_payment_settles()
     {
         string hash = await PayAsync(await chain.NewAccountAsync(ether: 1, Cancel));
@@ -79,7 +123,7 @@ public sealed class FixtureTests(PreconfFixture chain) : IClassFixture<PreconfFi
 
         await chain.AdvanceTimeAsync(TimeSpan.FromDays(31), Cancel);
 
-        Assert.InRange((long)chain.Host.Replica.View.Latest.Header.Timestamp - due.ToUnixTimeSeconds(), 0, 3600);
+        Assert.InRange((long)chain.Host.Replica.View.Latest.Header.Timestamp - due.ToUnixTimeSeconds(), 0, 60);
         await chain.AdvanceToAsync(await PayAsync(customer), DevStatus.Committed, Cancel);
     }
 

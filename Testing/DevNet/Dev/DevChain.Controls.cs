@@ -19,23 +19,73 @@ public partial class DevChain
     public Task AdvanceToAsync(string hash, DevStatus status, CancellationToken cancellationToken = default) =>
         InTurnAsync(() => ReachAsync(Hash256.Parse(hash), status, cancellationToken), cancellationToken);
 
-    /// <summary>Moves the time of both chains, and seals a block that is later by that, or by a little more.</summary>
-    public Task AdvanceTimeAsync(TimeSpan by, CancellationToken cancellationToken = default) =>
-        JumpAsync(now => now + by, cancellationToken);
+    /// <summary>Moves the time of both chains, and seals a block that is later by that, or by up to 6 s more.</summary>
+    public Task AdvanceTimeAsync(TimeSpan by, CancellationToken cancellationToken = default) => InTurnAsync(
+        async () =>
+        {
+            try
+            {
+                DateTimeOffset time = RequireReachable(Host.Clock.GetUtcNow() + by);
+                await Node.StandAtAsync(Node.RoundUp(time), cancellationToken);
+                await Node.MineAsync(cancellationToken);
+            }
+            finally
+            {
+                await Node.ReleaseAsync(cancellationToken);
+            }
+        },
+        cancellationToken);
+
+    /// <summary>Gives the next block a time, and stops the clock until a transaction comes.</summary>
+    /// <remarks>Up to five blocks come before it. The block is late if the clock has passed its slot's start.</remarks>
+    public Task SetNextBlockTimeAsync(DateTimeOffset time, CancellationToken cancellationToken = default) =>
+        InTurnAsync(
+            async () =>
+            {
+                time = RequireReachable(DateTimeOffset.FromUnixTimeSeconds(time.ToUnixTimeSeconds()));
+                bool isWatched = Node.IsStanding;
+                try
+                {
+                    await Node.StandAtAsync(time, cancellationToken);
+                }
+                finally
+                {
+                    _ = isWatched ? Task.CompletedTask : ReleaseAtWorkAsync(Node);
+                }
+            },
+            cancellationToken);
 
     /// <summary>Seals so many blocks, up to 1,000. The first is the one under construction, if there is one.</summary>
-    public Task MineAsync(int blocks = 1, CancellationToken cancellationToken = default) => InTurnAsync(
+    public Task MineAsync(int blocks = 1, CancellationToken cancellationToken = default) =>
+        MineAsync(blocks, TimeSpan.Zero, cancellationToken);
+
+    /// <summary>The same with an interval. Each block is up to 5 s later than its intervals after the first.</summary>
+    public Task MineAsync(int blocks, TimeSpan interval, CancellationToken cancellationToken = default) => InTurnAsync(
         async () =>
         {
             ArgumentOutOfRangeException.ThrowIfNegative(blocks);
             ArgumentOutOfRangeException.ThrowIfGreaterThan(blocks, MostMinedBlocks);
-            ulong last = Host.Replica.View.Latest.Number + (ulong)blocks;
-            await Node.SealAsync(cancellationToken);
-            while (Host.Replica.View.Latest.Number < last)
+            bool isSpaced = blocks > 1 && interval > Plan.Chunk;
+            _ = isSpaced ? RequireReachable(Host.Clock.GetUtcNow() + (interval * (blocks - 1))) : default;
+            ulong before = Host.Replica.View.Latest.Number;
+            try
             {
-                RequireQuorum("mine");
-                await Node.CheatAsync([], cancellationToken);
                 await Node.SealAsync(cancellationToken);
+                while (Host.Replica.View.Latest.Number - before is var mined && mined < (ulong)blocks)
+                {
+                    RequireQuorum("mine");
+                    if (isSpaced)
+                    {
+                        DateTimeOffset due = mined == 0 ? default : Node.TimeOf(before + 1) + (interval * mined);
+                        await Node.StandAtAsync(Node.RoundUp(due), cancellationToken);
+                    }
+
+                    await Node.MineAsync(cancellationToken);
+                }
+            }
+            finally
+            {
+                await (isSpaced ? Node.ReleaseAsync(cancellationToken) : Task.CompletedTask);
             }
         },
         cancellationToken);
@@ -100,29 +150,33 @@ public partial class DevChain
     public Task ReorganiseL1Async(int depth, CancellationToken cancellationToken = default) =>
         InTurnAsync(() => Node.ReorganiseAsync(_ => depth, cancellationToken), cancellationToken);
 
-    internal Task JumpAsync(Func<DateTimeOffset, DateTimeOffset> target, CancellationToken token) => InTurnAsync(
-        () =>
-        {
-            RequireQuorum("move time");
-            ReplicaView view = Host.Replica.View;
-            DateTimeOffset newest =
-                DateTimeOffset.FromUnixTimeSeconds((long)(view.Pending?.Header ?? view.Latest.Header).Timestamp);
-            DateTimeOffset now = Host.Clock.GetUtcNow();
-            DateTimeOffset time = target(now > newest ? now : newest);
-
-            // A longer jump would outlast the proof window, and L1 would prune the chain.
-            return time >= newest && time <= now.AddYears(5)
-                ? Node.JumpAsync(time, token)
-                : throw new ArgumentException("Time moves only forward, and by at most five years at once.");
-        },
-        token);
-
     private static byte[] BytesOf(BigInteger number, int length = UInt256.Length)
     {
         byte[] digits = number.Sign >= 0 && number.GetByteCount(isUnsigned: true) <= length
             ? number.ToByteArray(isUnsigned: true, isBigEndian: true)
             : throw new ArgumentException($"{number} is not from 0 to 2^{8 * length} - 1.");
         return [.. new byte[length - digits.Length], .. digits];
+    }
+
+    private DateTimeOffset RequireReachable(DateTimeOffset time)
+    {
+        RequireQuorum("move time");
+
+        // A longer jump would outlast the proof window, and L1 would prune the chain.
+        return time >= Node.TimeOf(Host.Replica.View.Position.Block) && time <= Host.Clock.GetUtcNow().AddYears(5)
+            ? time
+            : throw new ArgumentException("Time moves only forward, and by at most five years at once.");
+    }
+
+    /// <summary>A transaction can come over any connection. Those of mining are sealed when this gets its turn.</summary>
+    private async Task ReleaseAtWorkAsync(DevNode node)
+    {
+        while (_node == node && node.IsStanding)
+        {
+            await Task.Delay(DevNode.Poll, TimeProvider.System);
+            await InTurnAsync(
+                () => _node == node && node.HasWork ? node.ReleaseAsync(default) : Task.CompletedTask, default);
+        }
     }
 
     private async Task<string> CheatAsync(Cheat.Kind kind, string account, byte[] argument, CancellationToken token)
@@ -136,6 +190,7 @@ public partial class DevChain
     private async Task ReachAsync(Hash256 hash, DevStatus status, CancellationToken token)
     {
         _ = Node.ReportOf(hash);
+        await Node.ReleaseAsync(token);
         if (status == DevStatus.Broken && !await Node.IsBrokenAsync(hash, token))
         {
             if (_break is not { } planned)

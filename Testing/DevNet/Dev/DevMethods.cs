@@ -73,8 +73,7 @@ internal sealed class DevMethods(DevChain chain)
         ["evm", "increaseTime"] =>
             Do((given, token) => chain.AdvanceTimeAsync(TimeSpan.FromSeconds((long)Number(given, 0)), token)),
         ["evm", "setNextBlockTimestamp"] => Do(SetTimeAsync),
-        ["evm", "mine"] =>
-            Do((given, token) => given is [not null] ? SetTimeAsync(given, token) : chain.MineAsync(1, token)),
+        ["evm", "mine"] => Do(MineAtAsync),
         ["anvil" or "hardhat", var name] => FindCheat(name),
         ["eth", "sendTransaction"] => (given, token) => SendAsync(given, isAllowed: _impersonated.ContainsKey, token),
         ["eth", "sendUnsignedTransaction"] => (given, token) => SendAsync(given, static _ => true, token),
@@ -99,11 +98,18 @@ internal sealed class DevMethods(DevChain chain)
     };
 
     private Task SetTimeAsync(JsonArray given, CancellationToken token) =>
-        chain.JumpAsync(_ => DateTimeOffset.FromUnixTimeSeconds((long)Number(given, 0)), token);
+        chain.SetNextBlockTimeAsync(DateTimeOffset.FromUnixTimeSeconds((long)Number(given, 0)), token);
 
-    private Task MineAsync(JsonArray given, CancellationToken token) => given is [_, { } pause] && Number(pause) > 1
-        ? throw new ArgumentException("Blocks follow the timetable. Move time with evm_increaseTime.")
-        : chain.MineAsync(given is [{ } count, ..] ? (int)Number(count) : 1, token);
+    private async Task MineAtAsync(JsonArray given, CancellationToken token)
+    {
+        await (given is [not null] ? SetTimeAsync(given, token) : Task.CompletedTask);
+        await chain.MineAsync(1, token);
+    }
+
+    private Task MineAsync(JsonArray given, CancellationToken token) => chain.MineAsync(
+        (int)Number(given.ElementAtOrDefault(0) ?? 1),
+        TimeSpan.FromSeconds((long)Number(given.ElementAtOrDefault(1) ?? 0)),
+        token);
 
     private async Task<JsonNode?> SendAsync(JsonArray given, Func<Address, bool> isAllowed, CancellationToken token)
     {

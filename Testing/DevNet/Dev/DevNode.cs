@@ -12,27 +12,43 @@ using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Hosting;
 using Cloud.Testing.L1;
+using Cloud.Testing.Time;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Testing.Dev;
 
 /// <summary>The node of a development chain from a start to its stop. It skips the time in which it waits.</summary>
 /// <remarks>
-/// The clock never stops, and a jump only saves time: a missed deadline delays a checkpoint, and breaks no promise.
+/// A jump only saves time: a missed deadline delays a checkpoint, and breaks no promise. The clock stops only for a
+/// block that must have a given time.
 /// </remarks>
 internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
 {
     /// <summary>Signs and pays for all cheats. Its number is beyond those of users' accounts.</summary>
     internal static readonly TestAccount Cheater = TestAccount.Of(int.MaxValue - 1);
 
+    internal static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(8);
+
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(8);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
     private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false });
 
     internal RollupHost Host => started.Host;
 
     internal LocalL1 L1 => l1.Chain;
+
+    /// <summary>Whether the clock stops at a limit, and L1 makes no blocks by itself.</summary>
+    internal bool IsStanding => Clock.Limit is not null;
+
+    /// <summary>Whether a transaction waits for a block, or is in one that is not sealed.</summary>
+    internal bool HasWork => Replica.Pool.Counts.Pending > 0 || Replica.View.Pending is not null;
+
+    /// <summary>The time of a block that begins now: that of its slot's frame, and a second for each before it.</summary>
+    internal DateTimeOffset NextTime => Later(FrameAt(Now), TimeOf(Replica.View.Position.Block) + Step);
+
+    private ChainClock Clock => (ChainClock)l1.Clock;
+
+    private DateTimeOffset Now => Clock.GetUtcNow();
 
     private ReplicaNode Replica => Host.Replica;
 
@@ -53,12 +69,19 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
 
     internal Task ResumeAsync() => l1.RunAsync(Times.Timing.L1Slot);
 
+    internal DateTimeOffset TimeOf(ulong block) =>
+        DateTimeOffset.FromUnixTimeSeconds((long)Replica.View.FindHeader(block)!.Timestamp);
+
+    /// <summary>The first time from this one on that the next block can have, with no other before it.</summary>
+    internal DateTimeOffset RoundUp(DateTimeOffset time) =>
+        NextTime is var next && time <= next ? next : FrameAt(time.AddTicks(-1)) + Times.Timing.Slot;
+
     /// <summary>Has L1 draw the running committee, which a ready folder of some age lacks.</summary>
     internal Task DrawAsync(CancellationToken token)
     {
         return HurryAsync("draw a committee", () => Watched.View?.State.Committees.ContainsKey(Epoch()) == true, token);
 
-        ulong Epoch() => Host.Deployment.Genesis.Committee.EpochOf(Times.BuildingSlotAt(Host.Clock.GetUtcNow()) ?? 0);
+        ulong Epoch() => Host.Deployment.Genesis.Committee.EpochOf(Times.BuildingSlotAt(Now) ?? 0);
     }
 
     internal ulong NonceOf(Address account)
@@ -70,12 +93,15 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
     /// <summary>Sends a cheat, and waits until it has run. One without data only gives the chain a block.</summary>
     internal async Task<Hash256> CheatAsync(byte[] data, CancellationToken token)
     {
+        // A large gas limit waits for a late flashblock, so only a call gets one.
+        ulong most = Math.Min(TransactionFields.MaxGasLimit, Host.Deployment.Genesis.GasLimit / 2);
+        ulong needed = data is [(byte)Cheat.Kind.Call, ..] ? most : 30_000 + (40 * (ulong)data.Length);
         Transaction cheat = Cheater.Sign(new TransactionFields
         {
             ChainId = Host.ChainId,
             Nonce = NonceOf(Cheater.Address),
             MaxFeePerGas = ulong.MaxValue,
-            GasLimit = Math.Min(TransactionFields.MaxGasLimit, Host.Deployment.Genesis.GasLimit / 2),
+            GasLimit = Math.Min(needed, most),
             To = Cheat.Address,
             Data = data,
         });
@@ -86,6 +112,7 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
                 $"The node refuses the cheat: {(outcome as SubmitOutcome.Refused)?.Reason.Message ?? $"{outcome}"}");
         }
 
+        await (data is [] ? Task.CompletedTask : ReleaseAsync(token));
         await ReachAsync(cheat.Hash, DevStatus.Preconfirmed, token);
         return cheat.Hash;
     }
@@ -113,21 +140,63 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
     internal Task SealAsync(CancellationToken token)
     {
         ulong newest = Replica.View.Position.Block;
+        if (Clock.Limit is { } limit && Replica.View.Latest.Number < newest)
+        {
+            Clock.Limit = Later(limit, MiddleFrom(Now + UntilNextSecond()));
+        }
+
         return HurryAsync($"seal block {newest}", () => Replica.View.Latest.Number >= newest, token);
     }
 
-    /// <summary>Posts all blocks to L1, moves both clocks, and seals a block that has at least this time.</summary>
-    internal async Task JumpAsync(DateTimeOffset time, CancellationToken token)
+    /// <summary>Seals one more block.</summary>
+    internal async Task MineAsync(CancellationToken token)
     {
-        ulong newest = Replica.View.Position.Block;
-        await HurryAsync($"post block {newest}", () => Replica.View.Tips.Checkpointed.Number >= newest, token);
-
-        // A slot's first block has the time at which its frame starts.
-        DateTimeOffset now = Host.Clock.GetUtcNow();
-        ulong slot = Times.BuildingSlotAt(time > now ? time.AddTicks(-1) : now) ?? 0;
-        await MoveAsync(Times.FrameStart(slot + 1) - now, token);
         await CheatAsync([], token);
         await SealAsync(token);
+    }
+
+    /// <summary>Stops the clock where the next block has a time, or at once if it is too late for that.</summary>
+    /// <remarks>A block's time follows from its place in its slot, so this fills the places before it.</remarks>
+    internal async Task StandAtAsync(DateTimeOffset time, CancellationToken token)
+    {
+        DateTimeOffset frame = FrameAt(time);
+        Clock.Limit = MiddleFrom(Later(frame, Now));
+        await L1.RunAsync(TimeSpan.Zero, token);
+        await SealAsync(token);
+
+        // After a long jump L1 would refuse the checkpoints that it lacks.
+        ulong newest = Replica.View.Position.Block;
+        await HurryAsync(
+            $"post block {newest}", () => Replica.View.Tips.Checkpointed.Number >= newest || Now >= frame, token);
+        DateTimeOffset now = Now;
+        await MoveAsync(Later(frame, now) - now, token);
+        await DrawAsync(token);
+        while (NextTime < time)
+        {
+            await MineAsync(token);
+        }
+
+        // From here on, only the next block makes the node execute.
+        await HurryAsync("check its blocks", () => !Replica.IsExecuting || HasWork, token);
+    }
+
+    /// <summary>Lets a standing clock run on, once a waiting transaction has its block and so its time.</summary>
+    internal async Task ReleaseAsync(CancellationToken token)
+    {
+        if (!IsStanding)
+        {
+            return;
+        }
+
+        try
+        {
+            await HurryAsync("begin a block", () => Replica.Pool.Counts.Pending == 0 || Replica.IsExecuting, token);
+        }
+        finally
+        {
+            Clock.Limit = null;
+            await ResumeAsync();
+        }
     }
 
     /// <summary>Replaces L1's newest blocks, and waits until the node has seen that.</summary>
@@ -137,6 +206,7 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
     {
         const int final = 2 * LocalL1.PlainEpochBlocks;
         ulong head;
+        await ReleaseAsync(token);
         await L1.RunAsync(TimeSpan.Zero, token);
         try
         {
@@ -157,8 +227,7 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
     /// <summary>Takes a transaction's checkpoint or proof off L1.</summary>
     internal async Task ReorganiseBelowAsync(Hash256 hash, DevStatus lost, CancellationToken token)
     {
-        long time = (long)Replica.View.FindTransaction(in hash)!.Block.Header.Timestamp;
-        ulong slot = Times.BuildingSlotAt(DateTimeOffset.FromUnixTimeSeconds(time)) ?? 0;
+        ulong slot = Times.BuildingSlotAt(TimeOf(Replica.View.FindTransaction(in hash)!.Block.Number)) ?? 0;
         CheckpointTrace? trace = await Watched.ReadSlotAsync(slot, token) is var (number, _)
             ? Watched.Watcher.FindCheckpoint(number)
             : null;
@@ -166,6 +235,16 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
             ?? throw new InvalidOperationException($"On L1 the transaction {hash} is not {lost}.");
         await ReorganiseAsync(head => (long)(head - block) + 1, token);
     }
+
+    private static DateTimeOffset Later(DateTimeOffset one, DateTimeOffset other) => one > other ? one : other;
+
+    /// <summary>By the middle of a second a proposer has stopped waiting for others, and still begins a block.</summary>
+    private static DateTimeOffset MiddleFrom(DateTimeOffset time) =>
+        DateTimeOffset.FromUnixTimeSeconds((time + (Step / 2)).AddTicks(-1).ToUnixTimeSeconds()) + (Step / 2);
+
+    private DateTimeOffset FrameAt(DateTimeOffset time) => Times.FrameStart(Times.BuildingSlotAt(time) ?? 0);
+
+    private TimeSpan UntilNextSecond() => Step - TimeSpan.FromTicks(Now.UtcTicks % Step.Ticks);
 
     private bool Has(TransactionReport report, DevStatus status) => (status, report.Status) switch
     {
@@ -209,7 +288,7 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
             if (real.GetElapsedTime(moved) > Poll + (spent / 128) && !IsBusy(sealing, mined))
             {
                 sealing = Replica.View.Position.Block;
-                await MoveAsync(Step - TimeSpan.FromTicks(Host.Clock.GetUtcNow().UtcTicks % Step.Ticks), token);
+                await MoveAsync(UntilNextSecond(), token);
                 (mined, moved, wake) = (await ReadL1HeadAsync(token), real.GetTimestamp(), TimeSpan.Zero);
             }
 
@@ -224,6 +303,7 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
         }
     }
 
+    /// <summary>At the clock's limit L1 still gets a block, and timers still end, since the node may wait for them.</summary>
     private async Task MoveAsync(TimeSpan by, CancellationToken token)
     {
         await l1.AdvanceAsync(by, token);
@@ -238,7 +318,7 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
     private bool IsBusy(ulong sealing, ulong mined)
     {
         ReplicaView view = Replica.View;
-        ulong building = Times.BuildingSlotAt(Host.Clock.GetUtcNow()) ?? 0;
+        ulong building = Times.BuildingSlotAt(Now) ?? 0;
         ulong ended = view.Recent.LastOrDefault(block => block.Slot < building)?.Number ?? 0;
         bool isDue = Replica.Pool.Counts.Pending > 0 || view.L1Head?.Number < mined
             || view.Committed?.Number < sealing || view.Tips.Checkpointed.Number < ended;

@@ -7,6 +7,7 @@ public sealed class ChainClock : TimeProvider
     private readonly TimeProvider _real;
     private long _offset;
     private long _frozenAt;
+    private long _limit = long.MaxValue;
 
     /// <summary>Makes a clock that stands still.</summary>
     /// <param name="at">What time it is.</param>
@@ -20,14 +21,29 @@ public sealed class ChainClock : TimeProvider
     /// <summary>Makes its timers, if they are to follow its jumps; null for real ones.</summary>
     internal JumpingTimers? Timers { get; init; }
 
+    /// <summary>The time at which it stops by itself; null for none. Set it only while the clock runs.</summary>
+    internal DateTimeOffset? Limit
+    {
+        get => Volatile.Read(ref _limit) is var limit and not long.MaxValue ? new(limit, TimeSpan.Zero) : null;
+        set
+        {
+            // It does not catch up the time for which it has stood.
+            Stop();
+            Volatile.Write(ref _limit, value?.UtcTicks ?? long.MaxValue);
+            Run();
+        }
+    }
+
     /// <summary>How far it is ahead of the real clock; negative where it is behind.</summary>
     public TimeSpan Offset => GetUtcNow() - _real.GetUtcNow();
 
     /// <inheritdoc/>
     public override DateTimeOffset GetUtcNow()
     {
-        long frozen = Volatile.Read(ref _frozenAt);
-        return frozen != 0 ? new DateTimeOffset(frozen, TimeSpan.Zero) : _real.GetUtcNow().AddTicks(Volatile.Read(ref _offset));
+        // In this order, a reader never combines a new limit with the old offset.
+        (long limit, long frozen) = (Volatile.Read(ref _limit), Volatile.Read(ref _frozenAt));
+        long ticks = frozen != 0 ? frozen : Math.Min(limit, _real.GetUtcNow().UtcTicks + Volatile.Read(ref _offset));
+        return new DateTimeOffset(ticks, TimeSpan.Zero);
     }
 
     /// <inheritdoc/>

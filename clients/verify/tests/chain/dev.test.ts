@@ -49,7 +49,7 @@ test('a revert takes back state, blocks and time, and works once', async () => {
   const [balance, saved] = [await client.getBalance({ address: shop }), await chain.snapshot()];
   const before = await client.getBlock({ blockTag: 'latest' });
   await chain.setBalance(shop, parseEther('5'));
-  await testClient.setNextBlockTimestamp({ timestamp: before.timestamp + 86_400n });
+  await chain.increaseTime({ days: 1 });
   const later = await client.getBlock({ blockTag: 'latest' });
   assert.ok(later.timestamp >= before.timestamp + 86_400n);
   await chain.revert(saved);
@@ -60,6 +60,23 @@ test('a revert takes back state, blocks and time, and works once', async () => {
   await refused(chain.revert(saved), -32602, /no snapshot/);
 });
 
+test('blocks have the times that Hardhat\'s helpers and viem ask for', async () => {
+  const call = (method: string, ...params: unknown[]) => testClient.request({ method, params } as never);
+  const latest = () => client.getBlock({ blockTag: 'latest' });
+  for (const seconds of [3605n, 1n, 1n]) {
+    const time = (await latest()).timestamp + seconds;
+    await call('evm_setNextBlockTimestamp', numberToHex(time));
+    await call('hardhat_mine', '0x1', '0x1');
+    assert.equal((await latest()).timestamp, time);
+  }
+  const { number, timestamp } = await latest();
+  await call('evm_mine', Number(timestamp) + 1);
+  await testClient.mine({ blocks: 2, interval: 600 });
+  const last = await latest();
+  assert.equal(last.number, number + 3n);
+  assert.ok(last.timestamp >= timestamp + 602n && last.timestamp <= timestamp + 607n);
+});
+
 test('bad input is refused with its cause', async () => {
   await refused(chain.setBalance(shop, 2n ** 128n), -32602, /2\^128/);
   await refused(chain.advanceTo(pad('0x1'), 'locked'), -32602, /does not know/);
@@ -67,6 +84,7 @@ test('bad input is refused with its cause', async () => {
   await refused(chain.breakNextPromise('finalized' as never), -32602, /can break/);
   await refused(chain.reorganiseL1(8), -32602, /final/);
   await refused(testClient.setNextBlockTimestamp({ timestamp: 1n }), -32602, /only forward/);
+  await refused(testClient.mine({ blocks: 9, interval: 31_536_000 }), -32602, /five years/);
   await refused(testClient.setNonce({ address: client.account.address, nonce: 0 }), -32602, /cannot fall/);
   await refused(testClient.request({ method: 'anvil_setCode', params: [] as never }), -32602, /missing/);
   await assert.rejects(client.sendTransaction({ account: shop, to: shop }), /impersonate/);
