@@ -15,6 +15,9 @@ public interface IOwnL1 : IAsyncDisposable
     /// <summary>Whether the node posts to it as to a public L1, once it is open: in batches that save money.</summary>
     bool IsRealistic => false;
 
+    /// <summary>Whether it takes blobs without checking their proofs, so that the node need not compute them.</summary>
+    bool TrustsBlobs => false;
+
     /// <summary>Starts it. Its time stands still, unless it begins a new chain.</summary>
     /// <param name="dataFolder">The rollup's data folder, in which it keeps its chain.</param>
     /// <param name="isNew">Whether there is no rollup yet.</param>

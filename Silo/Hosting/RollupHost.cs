@@ -372,6 +372,7 @@ public sealed class RollupHost : IAsyncDisposable
             savesMoney: _options.IsLocalL1Realistic == true || PostDelay.SavesMoneyOn(Deployment.L1ChainId)),
         StartsWithoutL1 = _l1.IsDown,
         TrustsNewestDraw = _options.IsLocalL1Realistic == false,
+        OmitsBlobProofs = _options.OwnL1?.TrustsBlobs == true,
         Pipeline = RollupNodeOptions.DefaultPipeline with
         {
             Isolated = silo.Isolated,

@@ -96,7 +96,9 @@ public sealed class RollupNode : IAsyncDisposable
         string folder = options.DataFolder;
 
         // The first proofs of a process take seconds where the machine is busy, and the first checkpoint has a deadline.
-        Task ready = Task.Run(static () => BlobSidecarBuilder.Build([new byte[BlobSidecar.BlobLength]], parallelism: 1));
+        Task ready = options.OmitsBlobProofs
+            ? Task.CompletedTask
+            : Task.Run(static () => BlobSidecarBuilder.Build([new byte[BlobSidecar.BlobLength]], parallelism: 1));
         GenesisConfig genesis = deployment.Genesis;
 
         // After a failure the journal is replayed with the stored forks, and new blocks wait for the next reading.

@@ -101,6 +101,7 @@ internal sealed class NodeParts : IAsyncDisposable
                 ChainId = deployment.L1ChainId,
                 Rollup = genesis.Rollup,
                 Policy = L1Policy,
+                OmitsBlobProofs = options.OmitsBlobProofs,
                 Backlog = Posting.Backlog,
                 Wait = Posting.Wait,
                 IsUrgent = () => Urgency.IsActive || options.Archive?.IsAway == true,

@@ -81,6 +81,9 @@ public sealed record RollupNodeOptions
     /// <summary>Whether a committee counts before its draw is settled, so that a new chain starts at once.</summary>
     internal bool TrustsNewestDraw { get; init; }
 
+    /// <summary>Whether L1 takes blobs without their proofs, as that of the development chain does.</summary>
+    internal bool OmitsBlobProofs { get; init; }
+
     /// <summary>Its links to other installations; null for a node that can have none.</summary>
     internal NodePeering? Peering { get; init; }
 

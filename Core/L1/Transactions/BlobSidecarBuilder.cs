@@ -40,6 +40,13 @@ public static class BlobSidecarBuilder
         return Assemble(blobs, proven);
     }
 
+    /// <summary>Commits to blobs, with zeros for their proofs. Only an L1 that checks nothing takes that.</summary>
+    internal static BlobSidecar BuildUnproven(IReadOnlyList<Bytes> blobs)
+    {
+        RequireCount(blobs);
+        return Assemble(blobs, [.. blobs.Select(KnownBlobs.Commit)]);
+    }
+
     /// <summary>Proves the blobs of a refused sidecar by c-kzg alone.</summary>
     /// <returns>The same blobs with other proofs; null if the proofs were right, or the hashes were not.</returns>
     internal static async Task<BlobSidecar?> CorrectAsync(BlobSidecar refused, CancellationToken cancellationToken)

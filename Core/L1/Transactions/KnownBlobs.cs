@@ -30,6 +30,11 @@ public static class KnownBlobs
     /// <exception cref="InvalidOperationException">A proof did not verify: the library or the machine is broken, and nothing may be sent.</exception>
     public static ProvenBlob Prove(Bytes blob) => Of(blob.Span).Prove(blob);
 
+    /// <summary>A blob's commitment and hash, with zeros for its proofs.</summary>
+    internal static ProvenBlob Commit(Bytes blob) => Of(blob.Span).Commit(blob.Span) is { } commitment
+        ? new(commitment, new byte[Kzg.CellsPerExtendedBlob * Kzg.ProofLength], Kzg.VersionedHash(commitment))
+        : throw new ArgumentException("The bytes are not a blob.", nameof(blob));
+
     /// <summary>Whether bytes are the blob of a versioned hash. Only c-kzg can say that they are not.</summary>
     internal static bool Is(ReadOnlySpan<byte> content, in Hash256 versionedHash) =>
         HashOf(content) is { } hash && (hash == versionedHash || Of(content).HashByReference(content) == versionedHash);

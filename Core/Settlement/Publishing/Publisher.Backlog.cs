@@ -207,7 +207,7 @@ public sealed partial class Publisher
                     return null;
                 }
 
-                sidecar = await BlobSidecarBuilder.BuildAsync(blobs, cancellationToken).ConfigureAwait(false);
+                sidecar = await owner._options.BuildSidecarAsync(blobs, cancellationToken).ConfigureAwait(false);
                 owner.Keep(id, sidecar);
             }
 

@@ -507,7 +507,8 @@ public sealed partial class Publisher : IDisposable
         {
             if (!owner._sidecars.TryGetValue(publication, out BlobSidecar? sidecar))
             {
-                sidecar = await BlobSidecarBuilder.BuildAsync(payload.OwnBlobs, cancellationToken).ConfigureAwait(false);
+                sidecar = await owner._options.BuildSidecarAsync(payload.OwnBlobs, cancellationToken)
+                    .ConfigureAwait(false);
                 owner.Keep(publication, sidecar);
             }
 

@@ -1,4 +1,5 @@
 using Cloud.L1.Sending;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Watching;
 
@@ -43,8 +44,15 @@ public sealed record PublisherOptions
     /// <summary>The <see cref="Wait"/> that holds now; null while nothing may wait.</summary>
     internal WaitRule? CurrentWait => Wait is { MaxDelay: > 0 } && IsUrgent?.Invoke() != true ? Wait : null;
 
+    /// <summary>Whether L1 takes blobs without their proofs, as that of the development chain does.</summary>
+    internal bool OmitsBlobProofs { get; init; }
+
     /// <summary>Told before each time that a transaction is sent; null for nobody. It must not block.</summary>
     public Action<SentTransaction>? Sending { get; init; }
+
+    internal Task<BlobSidecar> BuildSidecarAsync(IReadOnlyList<Bytes> blobs, CancellationToken token) => OmitsBlobProofs
+        ? Task.FromResult(BlobSidecarBuilder.BuildUnproven(blobs))
+        : BlobSidecarBuilder.BuildAsync(blobs, token);
 
     /// <summary>Checks the values.</summary>
     /// <returns>A sentence for each that breaks its rule; none where all are good.</returns>

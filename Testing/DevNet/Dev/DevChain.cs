@@ -67,7 +67,7 @@ public partial class DevChain : IAsyncDisposable
     /// <summary>The node. A snapshot and a revert replace it.</summary>
     public RollupHost Host => Node.Host;
 
-    /// <summary>It rests while it is unused, since each checkpoint costs the proofs of a blob.</summary>
+    /// <summary>It rests while it is unused, since each checkpoint costs CPU time.</summary>
     internal static RollupPlan Plan { get; } = new()
     {
         L1Slot = TimeSpan.FromSeconds(1),
@@ -251,7 +251,7 @@ public partial class DevChain : IAsyncDisposable
 
     private async Task<DevNode> StartAsync(int copy, CancellationToken token)
     {
-        DevNetL1 l1 = new() { Timers = new(), TrustsSenders = true };
+        DevNetL1 l1 = new() { Timers = new(), TrustsBlobs = true };
         RollupHostOptions options = ReadyFolder.OptionsOf(_ready.Plan, FolderOf(copy), l1) with
         {
             SharedL1 = new L1Client(new CensoringL1(l1, HoldsCheckpoints)),

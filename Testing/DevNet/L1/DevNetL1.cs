@@ -34,8 +34,8 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
     /// <inheritdoc cref="ChainClock.Timers"/>
     internal JumpingTimers? Timers { get; init; }
 
-    /// <inheritdoc cref="LocalL1.TrustSendersAsync"/>
-    internal bool TrustsSenders { get; init; }
+    /// <inheritdoc/>
+    public bool TrustsBlobs { get; internal init; }
 
     /// <summary>The chain.</summary>
     public LocalL1 Chain => _chain ?? throw new InvalidOperationException("L1 is not open.");
@@ -92,7 +92,7 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
                 "Leave --realistic-l1 out, or name another data folder for a new chain.");
         }
 
-        if (TrustsSenders)
+        if (TrustsBlobs)
         {
             await _chain.TrustSendersAsync(cancellationToken).ConfigureAwait(false);
         }
