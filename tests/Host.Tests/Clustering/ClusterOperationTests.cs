@@ -31,7 +31,8 @@ public sealed class ClusterOperationTests : IDisposable
 {
     private const string Validators = "operator/v1/validators";
 
-    private static readonly RollupPlan Plan = Realistic.Plan with { CommitteeSize = 1, ProofWindow = 30 };
+    private static readonly RollupPlan Plan =
+        Realistic.Plan with { CommitteeSize = 1, ProofWindow = 30, Accounts = SponsoredShop.Accounts };
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cluster-operation-").FullName;
     private readonly CancellationToken _token = TestContext.Current.CancellationToken;
@@ -50,7 +51,7 @@ public sealed class ClusterOperationTests : IDisposable
     }
 
     [Fact]
-    public async Task A_cluster_shows_its_publisher_hosts_validators_and_its_silos_answer_drain_and_doctor()
+    public async Task A_cluster_shows_its_publisher_hosts_validators_keeps_a_budget_and_answers_drain_and_doctor()
     {
         await using PostgreSqlServer? server = await PostgreSqlServer.StartAsync();
         Assert.SkipWhen(server is null, "PostgreSQL is not installed");
@@ -71,12 +72,15 @@ public sealed class ClusterOperationTests : IDisposable
         await TwoActivationsShareALimitAndAnotherKeeperPaysNothingAsync(first, l1);
 
         // This silo was not there when the key came. It signs with it, and its backup has it.
-        await using RollupHost second = await StartAsync("second", SiloRole.Silo);
+        await using RollupHost second = await StartAsync("second", SiloRole.Both);
         await HostApi.UntilAsync(() => Task.FromResult(second.Node.Validators.Contains(validator)));
         RollupKeys stored = RollupKeys.LoadOrCreate(Path.Combine(_folder, "second", RollupKeys.FileName), 0);
         Assert.Contains(validator, stored.Signers.Select(signer => signer.Address));
         Assert.Contains(restored, stored.Signers.Select(signer => signer.Address));
         Assert.False(File.Exists(Path.Combine(_folder, "gateway", RollupKeys.FileName)));
+
+        SponsoredShop shop = await SponsoredShop.OpenAsync(gateway, second);
+        await shop.UseUpBudgetAsync(gateway, second);
 
         await DrainAsync(first);
         await first.DisposeAsync();
@@ -91,10 +95,16 @@ public sealed class ClusterOperationTests : IDisposable
         // The last silo would otherwise try to hand its grains to the gateway.
         await gateway.DisposeAsync();
 
+        // No process of the cluster is left, so only the database has the sponsor's book.
+        await second.DisposeAsync();
+        await using RollupHost restarted = await StartAsync("second", SiloRole.Both);
+        await shop.UseUpBudgetAsync(restarted);
+
         async Task<RollupHost> StartAsync(string name, SiloRole role)
         {
             string folder = Directory.CreateDirectory(Path.Combine(_folder, name)).FullName;
-            foreach (string file in RollupDeployment.FileNames.Concat(role == SiloRole.Silo ? ["keys.json"] : []))
+            foreach (string file in RollupDeployment.FileNames.Concat(role == SiloRole.Gateway ? [] : ["keys.json"])
+                .Where(file => !File.Exists(Path.Combine(folder, file))))
             {
                 File.Copy(Path.Combine(_folder, file), Path.Combine(folder, file));
             }
@@ -120,6 +130,7 @@ public sealed class ClusterOperationTests : IDisposable
                 ["Silo:ProbeInterval"] = "00:01:00",
                 ["Silo:StorageTimeout"] = "00:01:00",
                 ["Gateway:Keys:OperatorKey"] = HostApi.Key,
+                ["Gateway:Rpc:MethodTimeout"] = "00:01:00",
             };
             RollupHostOptions options = new()
             {
