@@ -1,5 +1,9 @@
 // What a real chain does not do on request: it loses a flashblock, or replaces sealed blocks between two reads.
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
@@ -83,6 +87,29 @@ test('a wait outlasts a gateway that is away, and names that at its timeout', as
     client.waitForStatus({ hash: '0x01', status: 'locked', timeout: 200 }),
     { name: 'StatusTimeoutError', message: /gives no answer/ });
   await assert.rejects(client.getVerifiedReceipt({ hash: '0x01' }), /options l1 and rollup/);
+});
+
+test('a wait opens a stream that was cut again, and sees what has happened meanwhile', async (t) => {
+  let streams = 0;
+  const server = createServer((_, response) => response.end(JSON.stringify(
+    { state: streams < 2 ? 'preconfirmed' : 'locked', position: null, dropped: null, broken: [] })));
+
+  // Each stream ends right after its handshake, without an event.
+  server.on('upgrade', ({ headers }, socket) => {
+    const key = `${headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`;
+    streams++;
+    socket.on('error', () => undefined).resume();
+    socket.end('HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n'
+      + `Sec-WebSocket-Accept: ${createHash('sha1').update(key).digest('base64')}\r\n\r\n`);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+  const client = createClient({ transport: http(`http://127.0.0.1:${(server.address() as AddressInfo).port}`) });
+
+  const { status } = await client.extend(preconfActions())
+    .waitForStatus({ hash: '0x01', status: 'locked', timeout: 120_000 });
+
+  assert.equal(status, 'locked');
 });
 
 test('a wait does not return for a payment that has reverted or is under a veto, unless it is allowed', async (t) => {
