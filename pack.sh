@@ -16,6 +16,7 @@ Builds these packages into artifacts/packages, for this machine's CPU architectu
   PreconfCloud.GplContracts  WETH9, the EntryPoints and CreateX for block 0, under the GPL and AGPL
   preconf-verify             the proof verifier, an npm package
   preconf-prover             the second implementation's prover, an npm package
+The tools and the package for tests get precompiled code, if scripts/precompile.sh can make it.
 docs/build/test-chain.md and docs/operate/install.md say how to install them.
 With WithGplContracts=false in the environment, no other package holds or depends on the GPL one.
 TEXT
@@ -39,6 +40,9 @@ pack_client() {
 install_product
 install_npm "$root/clients/verify"
 build_prover
+compiled=$precompiled
+locked "the build" "$root/scripts/precompile.sh" \
+  || { say "the packages get no precompiled code, and start slower; see artifacts/precompile.log"; compiled=''; }
 rm -rf "$packages"
 mkdir -p "$packages"
 say "packing"
@@ -46,6 +50,7 @@ log="$root/artifacts/pack.log"
 {
   locked "the build" dotnet pack "$root/Packages.slnf" -c "$configuration" \
     -o "$packages" -v quiet --tl:off -p:RunAnalyzers=false "-p:PackageVersion=$version" \
+    "-p:PrecompiledFolder=$compiled" \
     && (cd "$root/clients/verify" && npm run -s build) && pack_client verify && pack_client prover
 } >"$log" 2>&1 || { tail -n 40 "$log" >&2; fail "packing failed" "the whole log is in artifacts/pack.log"; }
 ls "$packages"

@@ -94,6 +94,16 @@ test('each package has its licence and notices, and one with GPL bytecode says s
   }
 });
 
+test('the node has precompiled code, and a library has it beside its portable code', () => {
+  const isCompiled = (name, path) => {
+    const [, read] = [...unzip(join(packages, `${name}.${version}.nupkg`))].find(([file]) => path.test(file));
+    return read().includes('RTR\0');
+  };
+  assert.ok(isCompiled('PreconfCloud', /^tools\/.*\/Orleans\.Runtime\.dll$/));
+  assert.ok(isCompiled('PreconfCloud.Silo', /^runtimes\/linux-\w+\/lib\/.*\.dll$/));
+  assert.ok(!isCompiled('PreconfCloud.Silo', /^lib\/.*\.dll$/));
+});
+
 test('the node and the command line install as tools, and run with L1 and dashboard', async () => {
   for (const name of ['PreconfCloud', 'PreconfCloud.Cli']) {
     run('dotnet', ['tool', 'install', name, '--tool-path', 'tools']);
@@ -222,8 +232,9 @@ ${cluster}
 `);
   const fixture = /```csharp\n([\s\S]*?)```/.exec(readFileSync(join(root, 'docs', 'build', 'dev-chain.md'), 'utf8'));
   writeFileSync(join(project, 'Payments.cs'), fixture[1]);
-  // The examples of the real timetable take a minute each, so by default they are only compiled.
-  const [filter, count] = process.env.WITH_CLUSTER ? [[], 4] : [['--filter', 'An_account_sends_money|Payments'], 2];
+  copyFileSync(join(root, 'clients', 'verify', 'bench', 'FiveTests.cs'), join(project, 'FiveTests.cs'));
+  // The examples of the real timetable take a minute each, so by default they are only compiled, as is the benchmark.
+  const [filter, count] = process.env.WITH_CLUSTER ? [[], 9] : [['--filter', 'An_account_sends_money|Payments'], 2];
   assert.match(run('dotnet', ['test', ...filter], project), new RegExp(`(Passed|succeeded):\\s+${count}`));
 });
 

@@ -37,7 +37,7 @@ public partial class DevChain
         cancellationToken);
 
     /// <summary>Gives the next block a time, and stops the clock until a transaction comes.</summary>
-    /// <remarks>Up to five blocks come before it. The block is late if the clock has passed its slot's start.</remarks>
+    /// <remarks>Up to five blocks come before it. It can be late if its slot has already begun.</remarks>
     public Task SetNextBlockTimeAsync(DateTimeOffset time, CancellationToken cancellationToken = default) =>
         InTurnAsync(
             async () =>
@@ -168,7 +168,7 @@ public partial class DevChain
             : throw new ArgumentException("Time moves only forward, and by at most five years at once.");
     }
 
-    /// <summary>A transaction can come over any connection. Those of mining are sealed when this gets its turn.</summary>
+    /// <summary>It polls, since a transaction can come over any connection. Mining has the turn meanwhile.</summary>
     private async Task ReleaseAtWorkAsync(DevNode node)
     {
         while (_node == node && node.IsStanding)

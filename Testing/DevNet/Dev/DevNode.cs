@@ -43,7 +43,7 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
     /// <summary>Whether a transaction waits for a block, or is in one that is not sealed.</summary>
     internal bool HasWork => Replica.Pool.Counts.Pending > 0 || Replica.View.Pending is not null;
 
-    /// <summary>The time of a block that begins now: that of its slot's frame, and a second for each before it.</summary>
+    /// <summary>The time of a block that begins now: its frame's start, and a second for each before it.</summary>
     internal DateTimeOffset NextTime => Later(FrameAt(Now), TimeOf(Replica.View.Position.Block) + Step);
 
     private ChainClock Clock => (ChainClock)l1.Clock;
@@ -238,7 +238,7 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
 
     private static DateTimeOffset Later(DateTimeOffset one, DateTimeOffset other) => one > other ? one : other;
 
-    /// <summary>By the middle of a second a proposer has stopped waiting for others, and still begins a block.</summary>
+    /// <summary>In the middle of a second a proposer no longer waits for others, and still begins a block.</summary>
     private static DateTimeOffset MiddleFrom(DateTimeOffset time) =>
         DateTimeOffset.FromUnixTimeSeconds((time + (Step / 2)).AddTicks(-1).ToUnixTimeSeconds()) + (Step / 2);
 
@@ -303,7 +303,7 @@ internal sealed class DevNode(DevHost started, DevNetL1 l1) : IAsyncDisposable
         }
     }
 
-    /// <summary>At the clock's limit L1 still gets a block, and timers still end, since the node may wait for them.</summary>
+    /// <summary>At the clock's limit L1 still gets a block and timers end, since the node may wait for them.</summary>
     private async Task MoveAsync(TimeSpan by, CancellationToken token)
     {
         await l1.AdvanceAsync(by, token);

@@ -1,4 +1,4 @@
-// Times the development chain beside anvil's start: dev-chain.ts PROGRAM.dll [TESTS.dll]. ./bench.sh dev runs it.
+// Times the development chain beside anvil's start: dev-chain.ts PROGRAM [TESTS.dll]. ./bench.sh dev runs it.
 // Without the tests it is the short form, which has one round and no goals.
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -43,8 +43,9 @@ for (let round = 0; round < rounds; round++) {
   await once(child, 'exit');
 }
 
-const start = () => startChain({ command: ['dotnet', program] });
-await (await time('first chain', start)).stop();
+const start = () => startChain({ command: program.endsWith('.dll') ? ['dotnet', program] : [program] });
+const first = await time('first chain', start);
+await first.stop();
 for (let round = 0; round < rounds; round++) {
   await test();
   const chain = await time('further chain', start);
@@ -63,10 +64,8 @@ for (let round = 0; round < rounds; round++) {
 }
 
 if (tests) {
-  const names = ['A_transfer', 'An_event', 'A_payment_settles', 'A_month', 'A_payment_recovers'];
-  const chosen = names.flatMap((name) => ['-method', `*.FixtureTests.${name}*`]);
   await test();
-  await time('five xunit tests', () => promisify(execFile)('dotnet', [tests, ...chosen], { timeout: 600_000 }));
+  await time('five xunit tests', () => promisify(execFile)('dotnet', [tests], { timeout: 600_000 }));
 }
 
 const median = (step: string) => samples.get(step)!.toSorted((a, b) => a - b)[samples.get(step)!.length >> 1]!;
@@ -74,6 +73,11 @@ const peer = median('start of anvil');
 console.log(`${'step'.padEnd(36)}seconds  times anvil's start (load ${loadavg()[0]!.toFixed(1)})`);
 for (const step of samples.keys()) {
   console.log(`${step.padEnd(36)}${median(step).toFixed(3).padStart(7)}  ${(median(step) / peer).toFixed(1)}`);
+}
+
+if (tests && first.log.length > 0) {
+  console.error(`error: Missed: a healthy test prints nothing. The program has printed:\n${first.log.join('\n')}`);
+  process.exitCode = 1;
 }
 
 const goals = tests ? { 'further chain': 3 * peer, revert: 3 * peer, 'five xunit tests': 8.7 } : {};

@@ -19,8 +19,8 @@ internal sealed class SponsoredShop(string key)
     private const string Shop = "0x00000000000000000000000000000000000acc01";
     private const ulong Funds = 1_000_000_000_000_000_000;
 
-    /// <summary>The budget covers half as many at the price of the first.</summary>
-    private const int Requests = 24;
+    /// <summary>The budget covers half as many. Until it is locked, each reserves up to six times its price.</summary>
+    private const int Requests = 48;
 
     private static readonly TestAccount Funder = TestAccount.Of(0);
 
