@@ -18,7 +18,9 @@ internal sealed class RunningSlot(BlockTree tree, PendingChunks pending, Consens
     /// <summary>A proposer here builds a slot's first chunk. A stalled one takes no later slot's place back.</summary>
     internal OwnSlot Begin(ulong slot, Hash256 parent, DateTimeOffset now)
     {
-        OwnSlot begun = Own is { } same && (same.Slot, same.Parent) == (slot, parent) ? same : new(slot, parent);
+        OwnSlot begun = Own is { HasGivenWay: false } same && (same.Slot, same.Parent) == (slot, parent)
+            ? same
+            : new(slot, parent);
 
         // A slot whose frame is still to come has begun before the clock went back.
         if (Own is not { } own || own.Slot <= slot || now < timetable.FrameStart(own.Slot))
@@ -32,7 +34,7 @@ internal sealed class RunningSlot(BlockTree tree, PendingChunks pending, Consens
     /// <summary>Whether a proposer here has begun a later slot, which would replace this one's flashblocks.</summary>
     /// <remarks>It has no deadline, because both builds can stall for any time.</remarks>
     internal bool IsDisplaced(ulong slot) =>
-        Own is { } own && own.Slot > slot && FindEndBefore(own.Slot) == own.Parent;
+        Own is { HasGivenWay: false } own && own.Slot > slot && FindEndBefore(own.Slot) == own.Parent;
 
     /// <summary>Whether a slot that is built here keeps its place. The next one gives way until it signs.</summary>
     /// <remarks>It gives way to no flashblock from outside, or a faulty proposer could end all its windows.</remarks>
@@ -120,6 +122,8 @@ internal sealed class OwnSlot(ulong slot, Hash256 parent)
     internal ulong Slot => slot;
 
     internal Hash256 Parent => parent;
+
+    internal bool HasGivenWay => _stage == Stage.GivenWay;
 
     internal bool TrySign() => TryMove(Stage.Signing);
 

@@ -187,6 +187,8 @@ internal sealed class ChunkProducer(
             }
             catch (OperationCanceledException) when (isTooFew)
             {
+                // It has signed nothing, and the next try checks its place again.
+                _ = plan.Begun?.TryGiveWay();
                 TimeSpan left = request.Deadline - turns.Now;
                 return left <= TimeSpan.Zero ? (BuildOutcome.TooFewTransactions.Instance, default) : (null, UntilNextTry(left));
             }

@@ -253,10 +253,11 @@ internal sealed class OwnChunks(
     {
         // Flashblocks are no parent, since their proposer may never sign the chunk. Nothing is built beside them
         // either, until the nodes have had the time to seal it. The seal ends that wait once the slot is skipped.
-        // A first flashblock counts while it is executed, since its proposer's silo has shown it.
+        // A first flashblock counts before it is executed, since its proposer's silo has shown it.
         Hash256 head = tree.Head.Hash;
         if (pending.StandingOn(head).FirstOrDefault(
-            one => !one.IsBroken && (one.Block is not null || one.IsExecuting) && !tree.Tips.IsOver(one.Slot))
+            one => !one.IsBroken && (one.Block is not null || one.IsExecuting || one.Queue.Count > 0)
+                && !tree.Tips.IsOver(one.Slot))
             is { } open)
         {
             ConsensusTimetable times = isSealable ? timetable.Consensus : timetable.Consensus.BetweenOperators;

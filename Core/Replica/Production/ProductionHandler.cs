@@ -99,6 +99,7 @@ internal sealed class ProductionHandler(
             return AdoptOutcome.Adopted.Instance;
         }
 
+        _ = running.KeepPlace(proposal.Header.Slot);
         if (running.Refuses(proposal.Header, hash, now))
         {
             return new AdoptOutcome.Refused(new ChainOutcome.Ignored(ChainIgnoreReason.Overtaken));

@@ -86,6 +86,19 @@ public sealed class LateSlotTests
         AssertShowsOnly(2, node);
     });
 
+    [Fact]
+    public void A_slot_whose_window_went_unused_displaces_no_flashblock() => Run(async () =>
+    {
+        Flashblock late = await FirstFlashblockAsync();
+        TestNode node = await TestNode.OpenAsync(_rollup, _time);
+        await UntilSlotAsync(2);
+        Assert.IsType<BuildOutcome.TooFewTransactions>(
+            await node.Node.BuildAsync(Begin(node, 2) with { MinTransactions = 1 }, node));
+
+        await node.Node.FlashblockArrivedAsync(NodeRollup.Valid(late));
+        AssertShowsOnly(1, node);
+    });
+
     [Theory]
     [InlineData(2)]
     [InlineData(4)]

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cloud.Cli;
 using Cloud.Cli.Funds;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Validators;
