@@ -13,19 +13,14 @@ internal static class StateCheck
         using DiskSnapshot snapshot = new(disk) { UsesCache = false };
         HashSet<Hash256> codes = [Keccak256.OfEmpty];
         Trie accounts = new(snapshot, default);
-        long strays = snapshot.CountLeaves() - Count(accounts, accounts.RootOf(snapshot.Extent.Head.StateRoot));
+
+        // Reading a node compares it with its parent's reference.
+        long strays = snapshot.CountLeaves()
+            - accounts.LeavesOf(accounts.RootOf(snapshot.Extent.Head.StateRoot)).Sum(one => 1 + CountSlots(one));
         if (strays != 0)
         {
             throw new StateCorruptException($"The state has {strays} records that its root does not cover.");
         }
-
-        // Reading a node compares it with its parent's reference.
-        long Count(Trie trie, TrieNode? node) => node switch
-        {
-            TrieBranch branch => Enumerable.Range(0, 16).Sum(nibble => Count(trie, trie.ChildOf(branch, nibble))),
-            LeafRange range => range.Fill([]).Sum(leaf => trie.IsAccounts ? 1 + CountSlots(leaf) : 1),
-            _ => 0,
-        };
 
         long CountSlots(Leaf account)
         {
@@ -36,7 +31,7 @@ internal static class StateCheck
             }
 
             Trie storage = new(snapshot, account.Key);
-            return Count(storage, storage.RootOf(in root));
+            return storage.LeavesOf(storage.RootOf(in root)).LongCount();
         }
     }
 }

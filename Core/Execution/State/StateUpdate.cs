@@ -34,17 +34,29 @@ internal sealed class StateUpdate
     /// <inheritdoc cref="LayerUpdate.StorageRoots"/>
     public Dictionary<Address, Hash256> StorageRoots { get; } = [];
 
+    /// <inheritdoc cref="LayerUpdate.Leaves"/>
+    public List<LeafChange> Leaves { get; } = [];
+
     private Leaf EditAccount(in TrieItem item, in Leaf old)
     {
         (Address address, AccountChange change) = _accounts[item.Index];
         Hash256 empty = Keccak256.OfEmptyRlpString;
         Hash256 before = old.Value.IsEmpty ? empty : AccountRecord.FromStored(old.Value.Span).StorageRoot;
-        (Hash256 hash, TrieNode? storage) =
-            change.StorageCleared || change.After is null ? (empty, null) : (before, old.Storage);
-        if (change is { After: not null, Storage: { Count: > 0 } slots })
+        (Hash256 hash, TrieNode? storage) = (before, old.Storage);
+        if (before != empty && (change.StorageCleared || change.After is null))
         {
             Trie trie = new(_disk, item.Key);
-            storage = With(trie, storage ?? trie.RootOf(in hash), slots);
+            foreach (Leaf slot in trie.LeavesOf(storage ?? trie.RootOf(in before)))
+            {
+                _ = Note(new LeafKey(item.Key, slot.Key), in slot, []);
+            }
+
+            (hash, storage) = (empty, null);
+        }
+
+        if (change is { After: not null, Storage: { Count: > 0 } slots })
+        {
+            storage = EditStorage(item.Key, in hash, storage, slots);
             hash = Trie.HashOf(storage);
         }
 
@@ -53,12 +65,11 @@ internal sealed class StateUpdate
             StorageRoots.Add(address, hash);
         }
 
-        return change.After is { } account
-            ? new Leaf(item.Key, new AccountRecord(account, hash).ToStored(), storage)
-            : default;
+        byte[] stored = change.After is { } account ? new AccountRecord(account, hash).ToStored() : [];
+        return Note(new LeafKey(default, item.Key), in old, stored) with { Storage = storage };
     }
 
-    private static TrieNode? With(Trie trie, TrieNode? root, Dictionary<UInt256, UInt256> slots)
+    private TrieNode? EditStorage(Hash256 owner, in Hash256 hash, TrieNode? root, Dictionary<UInt256, UInt256> slots)
     {
         TrieItem[] items = new TrieItem[slots.Count];
         UInt256[] values = [.. slots.Values];
@@ -69,6 +80,21 @@ internal sealed class StateUpdate
         }
 
         keys.Finish();
-        return trie.With(root, items, (in item, in _) => new Leaf(item.Key, SlotValue.ToStored(in values[item.Index])));
+        Trie trie = new(_disk, owner);
+        return trie.With(
+            root ?? trie.RootOf(in hash),
+            items,
+            (in item, in old) => Note(new LeafKey(owner, item.Key), in old, SlotValue.ToStored(in values[item.Index])));
+    }
+
+    /// <summary>The old value is at hand here, so a commit need not read it again.</summary>
+    private Leaf Note(in LeafKey key, in Leaf old, byte[] value)
+    {
+        if (!old.Value.Span.SequenceEqual(value))
+        {
+            Leaves.Add(new LeafChange(key, old.Value.ToArray(), value));
+        }
+
+        return new Leaf(key.Key, value);
     }
 }

@@ -210,7 +210,7 @@ public sealed partial class WorldState : IDisposable
                     ? part.Filter
                     : FilterOn(parent, ground);
             AddTo(filter, changes);
-            LayerContent content = new(parent, ground, new LayerUpdate(changes, made.StorageRoots), filter);
+            LayerContent content = new(parent, ground, new(changes, made.StorageRoots, made.Leaves), filter);
             return new StateLayer(this, blockNumber, Trie.HashOf(made.Root), new TrieRoot(made.Root), content);
         }
     }
@@ -321,7 +321,7 @@ public sealed partial class WorldState : IDisposable
             int pinned = int.CreateSaturating(head.BlockNumber - Math.Min(kept, head.BlockNumber));
             StateExtent extent = Disk.Extent?.AdvancedTo(head, Math.Max(_options.HistoryBlocks, pinned)) ?? new(head);
             using StateBatch batch = new(Disk);
-            new LayerWriter(Disk, batch).Write(layers, extent);
+            LayerWriter.Write(batch, layers, extent);
             batch.PutTrie(default, root);
             Disk.Commit(batch, extent);
         }

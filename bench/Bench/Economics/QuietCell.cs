@@ -112,7 +112,9 @@ internal sealed class QuietCell(DrivenRollup rollup, BenchRun bench)
             bench.AddLowerIsBetter($"quiet: {kind}, each", "blob gas", blobGas / payments.Length);
         }
 
-        double ether = (gas + blobGas) / days / 1e9;
+
+        // Blob gas costs a sixteenth of the base fee (EIP-7918).
+        double ether = (gas + (blobGas / 16)) / days / 1e9;
         bench.AddLowerIsBetter($"quiet: {kind}, a day at 1 gwei", "mETH", ether * 1e3);
         return ether;
     }

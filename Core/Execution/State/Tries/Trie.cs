@@ -73,6 +73,11 @@ internal sealed class Trie(DiskSnapshot? disk, Hash256 owner)
         return (node as LeafRange)?.Fill(_old).Find(leaf => leaf.Key == key) ?? default;
     }
 
+    /// <summary>Reads all leaves below a node, in key order.</summary>
+    public IEnumerable<Leaf> LeavesOf(TrieNode? node) => node is TrieBranch branch
+        ? Enumerable.Range(0, 16).SelectMany(nibble => LeavesOf(ChildOf(branch, nibble)))
+        : (node as LeafRange)?.Fill([]) ?? [];
+
     /// <summary>Gives the hashed trie with some leaves, each key once. An empty value deletes.</summary>
     public TrieNode? With(TrieNode? root, IReadOnlyList<Leaf> leaves)
     {
