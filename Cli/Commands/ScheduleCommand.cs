@@ -145,7 +145,7 @@ internal sealed class ScheduleCommand(Terminal terminal, bool byCouncil)
             return (first.Length, ofFirst) is (2, null) || (second.ProversIn(arguments).Length, ofSecond) is (2, null)
                 ? new Refusal(
                     "more than half of a pair is both, so one outage would stop all proofs",
-                    "give --threshold or --second-threshold for each pair: 1 keeps a spare")
+                    "nothing was sent; give each pair its --threshold or --second-threshold, and 1 for a spare")
                 : change(ProverSet.Of(first, ofFirst, second.ProversIn(arguments), ofSecond));
         }
     }

@@ -1,29 +1,16 @@
+using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
-using Cloud.Storage.Lmdb;
-using Cloud.Storage.Rocks;
+using Cloud.Protocol.Crypto;
 
 namespace Cloud.Storage;
 
 /// <summary>Resolves the names of the databases' libraries. An assembly can have only one resolver.</summary>
 internal static class StorageLibraries
 {
-    private static readonly Lock Gate = new();
-    private static bool s_isRegistered;
+    private static readonly ConcurrentDictionary<string, NativeLibraryFile> Files = [];
 
-    public static void Register()
-    {
-        lock (Gate)
-        {
-            if (!s_isRegistered)
-            {
-                s_isRegistered = true;
-                NativeLibrary.SetDllImportResolver(typeof(StorageLibraries).Assembly, static (name, _, _) => name switch
-                {
-                    LmdbNative.Library => LmdbNative.LibraryFile.Load(),
-                    RocksNative.Library => RocksNative.LibraryFile.Load(),
-                    _ => 0,
-                });
-            }
-        }
-    }
+    static StorageLibraries() => NativeLibrary.SetDllImportResolver(
+        typeof(StorageLibraries).Assembly, static (name, _, _) => Files.GetValueOrDefault(name)?.Load() ?? 0);
+
+    public static void Register(string name, NativeLibraryFile file) => Files[name] = file;
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
+using Cloud.Deployment.Plans;
 using Cloud.L1.Keys;
 using Cloud.Storage;
 
@@ -8,16 +9,14 @@ namespace Cloud.Deployment.Folders;
 /// <summary>Encrypts data with the password of a rollup's keys. Not thread-safe.</summary>
 internal sealed class PasswordSeal(string password)
 {
-    /// <summary>The characters of a password that may protect a copy which others can get.</summary>
-    internal const int LeastLength = 15;
-
     private const int NonceLength = 12;
     private const int TagLength = 16;
 
     // Data is sealed every minute, and a keystore takes 128 MiB and half a second.
     private (string Keystore, byte[] Key)? _key;
 
-    internal static bool IsLong([NotNullWhen(true)] string? password) => password?.Length >= LeastLength;
+    internal static bool IsLong([NotNullWhen(true)] string? password) =>
+        password?.Length >= PublicGate.LeastPasswordLength;
 
     internal Box Seal(byte[] plain)
     {

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Cloud.Deployment.Folders;
 using Cloud.Deployment.Governance;
 using Cloud.Execution.Processing;
 using Cloud.L1.Contracts;
@@ -19,6 +18,9 @@ internal static class PublicGate
 
     /// <summary>From here on, two rollups hardly ever draw the same chain id.</summary>
     private const int LeastDrawnChainId = 1_000_000_000;
+
+    /// <summary>The characters of a password that may protect a copy which others can get.</summary>
+    internal const int LeastPasswordLength = 15;
 
     private const string ScheduleProvers = "cloud govern schedule provers --prover ... --second-prover ...";
     private const string ScheduleStandby = "cloud govern schedule standby --prover ... --second-prover ...";
@@ -202,7 +204,7 @@ internal static class PublicGate
         {
             yield return new(
                 "password",
-                Invariant($"There is no password of at least {PasswordSeal.LeastLength} characters, so whoever gets ")
+                Invariant($"There is no password of at least {LeastPasswordLength} characters, so whoever gets ")
                     + "a copy of the folder or the archive could have the rollup's keys.",
                 $"Give the program that deploys {KeystoreFile.PasswordVariable} or --password-file.");
         }

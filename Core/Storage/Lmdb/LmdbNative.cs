@@ -39,9 +39,9 @@ internal static unsafe partial class LmdbNative
     public const int CursorSet = 16;
     public const int CursorSetRange = 17;
 
-    public const string Library = "lmdb";
+    private const string Library = "lmdb";
 
-    static LmdbNative() => StorageLibraries.Register();
+    static LmdbNative() => StorageLibraries.Register(Library, LibraryFile);
 
     /// <summary>Where the library is looked for.</summary>
     public static NativeLibraryFile LibraryFile { get; } = new(

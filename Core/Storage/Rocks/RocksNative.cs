@@ -6,9 +6,9 @@ namespace Cloud.Storage.Rocks;
 /// <summary>The functions of RocksDB's c.h. A failure leaves a text in <c>error</c>, which the caller frees.</summary>
 internal static unsafe partial class RocksNative
 {
-    public const string Library = "rocksdb";
+    private const string Library = "rocksdb";
 
-    static RocksNative() => StorageLibraries.Register();
+    static RocksNative() => StorageLibraries.Register(Library, LibraryFile);
 
     public static NativeLibraryFile LibraryFile { get; } = new(
         "librocksdb.so",

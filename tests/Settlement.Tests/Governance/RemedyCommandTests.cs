@@ -102,7 +102,6 @@ public sealed class RemedyCommandTests(Anvil anvil) : IClassFixture<Anvil>
             .TryGet(out RollupOnL1? local, out _));
         await _rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []));
         await anvil.GoToAsync((await anvil.HeadAsync()).Timestamp + (ulong)TimeSpan.FromDays(100).TotalSeconds);
-        await anvil.Rpc.CallAsync("anvil_mine", ["0x2000"], Cancel);
         ulong block = (await anvil.HeadAsync()).Number;
         Terminal nobody =
             new(Spectre.Console.AnsiConsole.Console, TextWriter.Null, TextWriter.Null, TimeProvider.System);
