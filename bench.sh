@@ -57,7 +57,7 @@ if [ "$1" = all ]; then
   publish_node
   ALREADY_BUILT=yes exec node scripts/figures.mjs docs/benchmarks.md "artifacts/figures/$(git rev-parse HEAD)"
 fi
-if [[ $1 =~ ^(cluster|flood|pipeline|realistic)$ ]]; then
+if [[ $1 =~ ^(cluster|flood|interfaces|pipeline|realistic)$ ]]; then
   # Idle threads of the load generator would spin on the cores that it shares with the nodes.
   export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
   if [[ " $* " != *" --program"* ]]; then

@@ -42,6 +42,7 @@ run cluster "$driven" "${bench[@]}" cluster --short --port "$port"
 run dev "$driven" env -C "$root/clients/verify" node --import tsx bench/dev-chain.ts "$(program Host preconf-cloud)"
 run flood "$driven" "${bench[@]}" flood --short --cell mempool
 run ingest "$driven" "${bench[@]}" ingest --short --cell certified --port "$port"
+run interfaces "$driven" "${bench[@]}" interfaces --short
 run pipeline "$driven" "${bench[@]}" pipeline --short
 run realistic "$driven" "${bench[@]}" realistic --short --state 100000 --cell warm --tps 10 --hold 5
 run second-prover "$driven" "${bench[@]}" second-prover --short

@@ -54,7 +54,7 @@ internal static class Program
         Option<bool> precise = new("--precise") { Description = "Run the subject's BenchmarkDotNet benchmarks instead; takes minutes" };
         Option<string?> cell = new("--cell")
         {
-            Description = "For economics, flood, realistic and worst: only names with this text",
+            Description = "For economics, flood, interfaces, realistic and worst: only names with this text",
         };
         Option<int> delay = new("--database-delay")
         {
@@ -62,7 +62,7 @@ internal static class Program
         };
         Option<FileInfo> node = new("--program")
         {
-            Description = "For cluster, flood, ingest, pipeline and realistic: the preconf-cloud.dll to start",
+            Description = "For cluster, flood, ingest, interfaces, pipeline and realistic: the preconf-cloud.dll to start",
         };
         node.AcceptExistingOnly();
         delay.Validators.Add(result =>

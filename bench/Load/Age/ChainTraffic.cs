@@ -32,7 +32,7 @@ internal sealed class ChainTraffic(ChainSize size, ulong chainId)
     // for (a = calldata[0]; a < calldata[1]; a++) call(a, value: 1)
     private const string SpreaderCode = "0x5f355b5f5f5f5f6001855ff150600101806020351160025700";
 
-    private static readonly Address Spreader = Address.Parse(new string('b', 40));
+    internal static readonly Address Spreader = Address.Parse(new string('b', 40));
     private static readonly Address Depositor = Address.Parse(new string('e', 40));
     private static readonly UInt256 Funds = UInt256.Parse("1000000000000000000000000");
     private static readonly byte[] Key = Hex.Decode(TestAccount.Of(1).PrivateKey);
