@@ -156,7 +156,7 @@ internal sealed class StateMethods(ChainReader chain, CallGate gate, RpcOptions 
         return gate.RunAsync(
             _ =>
             {
-                if (view.Prove(number, in address, slots.ToArray()) is not { } proof)
+                if (view.Prove(number, in address, slots.ToArray(), call.Cancellation) is not { } proof)
                 {
                     return PrunedErrors.OfProof(view, number);
                 }

@@ -64,7 +64,7 @@ internal sealed class WitnessMethods(ChainReader chain, CallGate gate, RpcOption
         }
 
         RecordedReads reads = new BlockReplay(chain, view, execution, call.Cancellation).Record(block, parent);
-        if (parent.TryWitness(reads.Accounts) is not { } nodes)
+        if (parent.TryWitness(reads.Accounts, call.Cancellation) is not { } nodes)
         {
             return PrunedErrors.OfProof(view, block.Number - 1);
         }

@@ -17,6 +17,9 @@ internal sealed class DiskSnapshot(DiskState disk) : IDisposable
     /// <summary>False for a check, which must see what the disk has.</summary>
     public bool UsesCache { get; init; } = true;
 
+    /// <summary>Ends a long series of reads.</summary>
+    public CancellationToken Token { get; init; }
+
     /// <summary>Before the first block, that of an empty block 0.</summary>
     public StateExtent Extent =>
         field ??= StateExtent.Read(_store.Get(StateLayout.Rest, StateLayout.Head)) ?? new(StateHead.Empty);
@@ -49,14 +52,12 @@ internal sealed class DiskSnapshot(DiskState disk) : IDisposable
             : null;
 
     /// <summary>The keys that a block above the oldest one has changed.</summary>
-    public LeafKey[] KeysOf(ulong block)
-    {
-        byte[]? keys = _store.Get(StateLayout.History, StateLayout.KeysOf(Extent.SegmentOf(block), block));
-        Require(block);
-        return keys is not null
-            ? MemoryMarshal.Cast<byte, LeafKey>(keys).ToArray()
-            : throw new StateCorruptException($"The history lacks block {block}.");
-    }
+    public LeafKey[] KeysOf(ulong block) => MemoryMarshal.Cast<byte, LeafKey>(
+        ReadHistory(block, StateLayout.KeysOf(Extent.SegmentOf(block), block))).ToArray();
+
+    /// <summary>What one of those keys was before that block.</summary>
+    public byte[] ValueBefore(ulong block, in LeafKey key) =>
+        ReadHistory(block, StateLayout.ValueBefore(Extent.SegmentOf(block), in key, block));
 
     /// <summary>The next keys of an owner that the head or the history has, with their values after a block.</summary>
     /// <param name="block">The block.</param>
@@ -109,6 +110,7 @@ internal sealed class DiskSnapshot(DiskState disk) : IDisposable
     /// <summary>Replaces the content of a list with the head's leaves below a place, or with the first ones.</summary>
     public void Fill(List<Leaf> leaves, in LeafKey place, int depth, int most)
     {
+        Token.ThrowIfCancellationRequested();
         leaves.Clear();
         Span<byte> end = Range.End;
         end.Fill(0xff);
@@ -162,6 +164,14 @@ internal sealed class DiskSnapshot(DiskState disk) : IDisposable
     private bool Has(ulong block) => block <= Extent.Head.BlockNumber && block >= Oldest;
 
     private ulong Oldest => Math.Max(Extent.Head.OldestBlock, disk.Extent?.Head.OldestBlock ?? 0);
+
+    private byte[] ReadHistory(ulong block, byte[] name)
+    {
+        Token.ThrowIfCancellationRequested();
+        byte[]? value = _store.Get(StateLayout.History, name);
+        Require(block);
+        return value ?? throw new StateCorruptException($"The history of block {block} is not whole.");
+    }
 
     private void Require(ulong block)
     {

@@ -28,4 +28,7 @@ internal sealed record LayerUpdate(
 }
 
 /// <summary>A leaf's values as they are stored; empty for none.</summary>
-internal readonly record struct LeafChange(LeafKey Key, byte[] Before, byte[] After);
+/// <param name="Key">The leaf.</param>
+/// <param name="Before">Null clears all slots of the owner. A simulation may do that, so they are not listed.</param>
+/// <param name="After">The new value.</param>
+internal readonly record struct LeafChange(LeafKey Key, byte[]? Before, byte[] After);

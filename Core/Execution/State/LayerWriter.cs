@@ -5,11 +5,12 @@ namespace Cloud.Execution.State;
 /// <summary>Turns the layers above the disk into the leaves, the code and the history of one commit.</summary>
 internal static class LayerWriter
 {
+    /// <param name="disk">The state below the layers.</param>
     /// <param name="batch">Gets the records.</param>
     /// <param name="layers">In order, from the one above the disk.</param>
     /// <param name="extent">What the disk has afterwards.</param>
     public static void Write(
-        StateBatch batch, List<(StateLayer Layer, LayerContent Content)> layers, StateExtent extent)
+        DiskState disk, StateBatch batch, List<(StateLayer Layer, LayerContent Content)> layers, StateExtent extent)
     {
         // A leaf that several blocks change is written once.
         Dictionary<LeafKey, byte[]> after = [];
@@ -17,9 +18,10 @@ internal static class LayerWriter
             layers.GroupBy(static part => part.Layer.BlockNumber))
         {
             Dictionary<LeafKey, byte[]> before = [];
-            foreach (LeafChange leaf in block.SelectMany(static part => part.Content.Update.Leaves))
+            foreach (LeafChange leaf in block.SelectMany(static part => part.Content.Update.Leaves)
+                .SelectMany(one => one.Before is null ? Clear(disk, one.Key.Owner, after) : [one]))
             {
-                _ = before.TryAdd(leaf.Key, leaf.Before);
+                _ = before.TryAdd(leaf.Key, leaf.Before!);
                 after[leaf.Key] = leaf.After;
             }
 
@@ -43,4 +45,13 @@ internal static class LayerWriter
             batch.PutLeaf(in key, after[key]);
         }
     }
+
+    /// <summary>Deletes each slot that an account has on disk, or after the changes so far.</summary>
+    private static LeafChange[] Clear(DiskState disk, Hash256 owner, Dictionary<LeafKey, byte[]> after) =>
+    [
+        .. after.Where(one => one.Key.Owner == owner).Select(static one => new LeafChange(one.Key, one.Value, []))
+            .Concat(disk.Scan(disk.Extent?.Head.BlockNumber ?? 0, owner)
+                .Select(slot => new LeafChange(new LeafKey(owner, slot.Key), slot.Value.ToArray(), [])))
+            .DistinctBy(static one => one.Key),
+    ];
 }

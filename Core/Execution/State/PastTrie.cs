@@ -20,10 +20,13 @@ internal static class PastTrie
             return null;
         }
 
-        HashSet<LeafKey> changed = [];
+        Dictionary<LeafKey, ulong> changed = [];
         for (ulong number = head; number > block && changed.Count <= MaxChanges; number--)
         {
-            changed.UnionWith(disk.KeysOf(number).Where(key => key.Owner.IsZero || owners.Contains(key.Owner)));
+            foreach (LeafKey key in disk.KeysOf(number).Where(key => key.Owner.IsZero || owners.Contains(key.Owner)))
+            {
+                changed[key] = number;
+            }
         }
 
         return changed.Count > MaxChanges ? null : new TrieRoot(Undo(disk, block, changed, null));
@@ -37,25 +40,27 @@ internal static class PastTrie
     /// <returns>The block that was reached, and its root.</returns>
     public static (ulong Block, Hash256 Root) StepBack(DiskSnapshot disk, StateBatch batch, ulong target, int changes)
     {
-        HashSet<LeafKey> changed = [];
+        Dictionary<LeafKey, ulong> changed = [];
         ulong block = disk.Extent.Head.BlockNumber;
         for (; block > target && changes > 0; block--)
         {
             LeafKey[] keys = disk.KeysOf(block);
             batch.DeleteBlock(disk.Extent.SegmentOf(block), block, keys);
-            changed.UnionWith(keys);
+            Array.ForEach(keys, key => changed[key] = block);
             changes -= 1 + keys.Length;
         }
 
         return (block, Trie.HashOf(Undo(disk, block, changed, batch)));
     }
 
+    /// <summary>Undoes some keys, each from the first later block that has changed it.</summary>
     /// <exception cref="StateCorruptException">The old values do not give the block's root.</exception>
-    private static TrieNode? Undo(DiskSnapshot disk, ulong block, HashSet<LeafKey> changed, StateBatch? batch)
+    private static TrieNode? Undo(DiskSnapshot disk, ulong block, Dictionary<LeafKey, ulong> changed, StateBatch? batch)
     {
         StateHead head = disk.Extent.Head;
-        ILookup<Hash256, Leaf> old =
-            changed.ToLookup(static key => key.Owner, key => new Leaf(key.Key, disk.Read(block, in key)));
+        ILookup<Hash256, Leaf> old = changed.ToLookup(
+            static first => first.Key.Owner,
+            first => new Leaf(first.Key.Key, disk.ValueBefore(first.Value, first.Key)));
         Dictionary<Hash256, TrieNode?> storage = [];
         foreach (Hash256 owner in old.Select(static slots => slots.Key).Where(static owner => !owner.IsZero))
         {

@@ -188,20 +188,27 @@ public sealed class StateLayer : IStateReader
     /// <param name="address">Which account; that there is none is proven, too.</param>
     /// <param name="slots">Which slots, before hashing.</param>
     /// <returns>The proof; null where another fork was flattened, or where the block has left the history or is too many changes away.</returns>
-    public AccountProof? TryProve(in Address address, ReadOnlySpan<UInt256> slots)
+    public AccountProof? TryProve(in Address address, ReadOnlySpan<UInt256> slots) =>
+        TryProve(in address, slots, CancellationToken.None);
+
+    /// <summary>The same with a token, since the proof of an old block can take seconds.</summary>
+    internal AccountProof? TryProve(in Address address, ReadOnlySpan<UInt256> slots, CancellationToken token)
     {
         (Address owner, UInt256[] keys) = (address, slots.ToArray());
         return _world.TryProve(
-            this, [StateKeys.OfAddress(in address)], (disk, root) => TrieProver.Prove(disk, root, in owner, keys));
+            this,
+            [StateKeys.OfAddress(in address)],
+            (disk, root) => TrieProver.Prove(disk, root, in owner, keys),
+            token);
     }
 
     /// <summary>The trie nodes that an execution needs for some accounts and slots; null as for a proof.</summary>
-    internal Bytes[]? TryWitness(Dictionary<Address, HashSet<UInt256>> used)
+    internal Bytes[]? TryWitness(Dictionary<Address, HashSet<UInt256>> used, CancellationToken token)
     {
         Dictionary<Hash256, Hash256[]> keys = used.ToDictionary(
             static account => StateKeys.OfAddress(account.Key),
             static account => account.Value.Select(static slot => StateKeys.OfSlot(in slot)).ToArray());
-        return _world.TryProve(this, [.. keys.Keys], (disk, root) => TrieProver.Witness(disk, root, keys));
+        return _world.TryProve(this, [.. keys.Keys], (disk, root) => TrieProver.Witness(disk, root, keys), token);
     }
 
     /// <summary>Lets the disk answer from now on.</summary>

@@ -45,12 +45,7 @@ internal sealed class StateUpdate
         (Hash256 hash, TrieNode? storage) = (before, old.Storage);
         if (before != empty && (change.StorageCleared || change.After is null))
         {
-            Trie trie = new(_disk, item.Key);
-            foreach (Leaf slot in trie.LeavesOf(storage ?? trie.RootOf(in before)))
-            {
-                _ = Note(new LeafKey(item.Key, slot.Key), in slot, []);
-            }
-
+            Leaves.Add(new LeafChange(new LeafKey(item.Key, default), null, []));
             (hash, storage) = (empty, null);
         }
 

@@ -255,7 +255,9 @@ public sealed partial class WorldState : IDisposable
     /// <param name="layer">The layer.</param>
     /// <param name="owners">The hashed addresses whose storage is needed.</param>
     /// <param name="prove">Gets the disk and the accounts.</param>
-    internal T? TryProve<T>(StateLayer layer, HashSet<Hash256> owners, Func<DiskSnapshot, TrieNode?, T> prove)
+    /// <param name="token">Ends the work in the history.</param>
+    internal T? TryProve<T>(
+        StateLayer layer, HashSet<Hash256> owners, Func<DiskSnapshot, TrieNode?, T> prove, CancellationToken token)
         where T : class
     {
         if (TryUseTrie(layer, prove) is { } proof)
@@ -265,7 +267,7 @@ public sealed partial class WorldState : IDisposable
 
         try
         {
-            using DiskSnapshot snapshot = new(Disk);
+            using DiskSnapshot snapshot = new(Disk) { Token = token };
             return PastTrie.Restore(snapshot, layer.BlockNumber, layer.StateRoot, owners) is { } trie
                 ? prove(snapshot, trie.Node)
                 : null;
@@ -321,7 +323,7 @@ public sealed partial class WorldState : IDisposable
             int pinned = int.CreateSaturating(head.BlockNumber - Math.Min(kept, head.BlockNumber));
             StateExtent extent = Disk.Extent?.AdvancedTo(head, Math.Max(_options.HistoryBlocks, pinned)) ?? new(head);
             using StateBatch batch = new(Disk);
-            LayerWriter.Write(batch, layers, extent);
+            LayerWriter.Write(Disk, batch, layers, extent);
             batch.PutTrie(default, root);
             Disk.Commit(batch, extent);
         }

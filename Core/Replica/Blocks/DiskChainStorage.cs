@@ -207,8 +207,9 @@ public sealed class DiskChainStorage : IChainStorage
     public bool TryGetState(ulong number, out IStateReader? state) => _world.TryGetSnapshot(number, out state);
 
     /// <inheritdoc/>
-    public AccountProof? TryProve(IStateReader state, in Address address, ReadOnlySpan<UInt256> slots) =>
-        WorldStateLayer.LayerOf(state)?.TryProve(in address, slots);
+    public AccountProof? TryProve(
+        IStateReader state, in Address address, ReadOnlySpan<UInt256> slots, CancellationToken token) =>
+        WorldStateLayer.LayerOf(state)?.TryProve(in address, slots, token);
 
     /// <inheritdoc/>
     public void Dispose()

@@ -96,6 +96,8 @@ public interface IChainStorage : IDisposable
     /// <param name="state">A state of this storage's.</param>
     /// <param name="address">Which account.</param>
     /// <param name="slots">Which slots, before hashing.</param>
+    /// <param name="token">Ends the proof of an old block.</param>
     /// <returns>The proof; null where this state can be proven no longer.</returns>
-    AccountProof? TryProve(IStateReader state, in Address address, ReadOnlySpan<UInt256> slots);
+    AccountProof? TryProve(
+        IStateReader state, in Address address, ReadOnlySpan<UInt256> slots, CancellationToken token);
 }

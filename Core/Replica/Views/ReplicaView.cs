@@ -380,9 +380,11 @@ public sealed class ReplicaView
     /// <param name="number">The block's height.</param>
     /// <param name="address">Which account.</param>
     /// <param name="slots">Which slots, before hashing.</param>
+    /// <param name="token">Ends the proof of an old block, which can take seconds.</param>
     /// <returns>The proof; null where the block's state is not kept, or is too many changes away.</returns>
-    public AccountProof? Prove(ulong number, in Address address, ReadOnlySpan<UInt256> slots) =>
-        FindState(number) is { } state ? _storage.TryProve(state, in address, slots) : null;
+    public AccountProof? Prove(
+        ulong number, in Address address, ReadOnlySpan<UInt256> slots, CancellationToken token = default) =>
+        FindState(number) is { } state ? _storage.TryProve(state, in address, slots, token) : null;
 
     /// <summary>Finds the block that a transaction or call was made against.</summary>
     /// <param name="anchor">Hash of a block or root of a state.</param>

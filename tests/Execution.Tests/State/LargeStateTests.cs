@@ -52,6 +52,7 @@ public sealed class LargeStateTests : IDisposable
             int kept = random.Next(Math.Max(0, blocks.Count - 10), blocks.Count);
             Assert.True(world.TryGetSnapshot((ulong)kept, out IStateReader? past));
             AssertProves(random, (StateLayer)past!, blocks[kept]);
+            Assert.Throws<OperationCanceledException>(() => ((StateLayer)past!).TryProve(AddressAt(9), [], new(true)));
             world.Rewind((ulong)kept, default, TestContext.Current.CancellationToken);
             blocks.RemoveRange(kept + 1, blocks.Count - kept - 1);
             Assert.Equal(blocks[kept].Root(), world.Flattened.StateRoot);
@@ -129,6 +130,17 @@ public sealed class LargeStateTests : IDisposable
         Assert.True(world.TryFlatten(world.Flattened.TryExtend(changes, 0)!, default));
         using WorldState copy = Import(world, 0, world.Flattened.StateRoot);
         copy.Verify();
+    }
+
+    [Fact]
+    public void Clearing_a_contract_in_memory_as_a_simulation_does_reads_none_of_its_slots()
+    {
+        using WorldState world = WorldState.Open(Folder, Options);
+        Assert.True(world.TryFlatten(world.Flattened.TryExtend(ChangesOf(new Random(6), 3 * Keys), 0)!, default));
+        StateChanges changes = new();
+        AccountChange change = changes.For(AddressAt(0));
+        (change.After, change.StorageCleared) = (new Account(1, 0, Keccak256.OfEmpty), true);
+        Assert.Equal(2, world.Flattened.TryExtend(changes, 1)!.Content!.Update.Leaves.Count);
     }
 
     [Fact]
@@ -218,7 +230,7 @@ public sealed class LargeStateTests : IDisposable
             Assert.Equal(slots.Select(slot => plain.Slot(address, slot)), proof.Storage.Select(slot => slot.Value));
             Assert.All(slots, slot => Assert.Equal(plain.Slot(address, slot), layer.GetStorage(address, slot)));
             Assert.Empty(proof.Storage.SelectMany(static slot => slot.Nodes).Concat(proof.Nodes)
-                .Except(layer.TryWitness(new() { [address] = [.. slots] })!));
+                .Except(layer.TryWitness(new() { [address] = [.. slots] }, CancellationToken.None)!));
         }
     }
 

@@ -23,7 +23,7 @@ public sealed class WitnessTests
             changes = RandomChanges.Make(random, plain = plain.With(changes));
             Dictionary<Address, HashSet<UInt256>> used = changes.Accounts.ToDictionary(
                 static account => account.Key, static account => account.Value.Storage?.Keys.ToHashSet() ?? []);
-            witnesses.Add((used, layer.TryWitness(used)!));
+            witnesses.Add((used, layer.TryWitness(used, CancellationToken.None)!));
             Assert.Empty(used.SelectMany(one => NodesOf(layer, one.Key, [.. one.Value])).Except(witnesses[^1].Nodes));
             Assert.True(world.TryFlatten(layer, default));
         }
@@ -31,7 +31,7 @@ public sealed class WitnessTests
         Assert.All(witnesses, (witness, number) =>
         {
             Assert.True(world.TryGetSnapshot((ulong)number, out IStateReader? past));
-            Assert.Equal(witness.Nodes, ((StateLayer)past!).TryWitness(witness.Used));
+            Assert.Equal(witness.Nodes, ((StateLayer)past!).TryWitness(witness.Used, CancellationToken.None));
         });
     }
 
@@ -47,8 +47,8 @@ public sealed class WitnessTests
         using WorldState world = WorldState.Open(folder.Path, Options);
         StateLayer layer = world.Flattened.TryExtend(changes, 0)!;
         Bytes sibling = NodesOf(layer, default, [2])[^1];
-        Assert.DoesNotContain(sibling, layer.TryWitness(new() { [default] = [0] })!);
-        Assert.Contains(sibling, layer.TryWitness(new() { [default] = [0, 1] })!);
+        Assert.DoesNotContain(sibling, layer.TryWitness(new() { [default] = [0] }, CancellationToken.None)!);
+        Assert.Contains(sibling, layer.TryWitness(new() { [default] = [0, 1] }, CancellationToken.None)!);
     }
 
     private static Bytes[] NodesOf(StateLayer layer, Address address, UInt256[] slots)

@@ -270,7 +270,7 @@ public sealed class StoppedChain : IAsyncLifetime
         IStateReader state = view.FindState(view.Latest.Number)!;
         foreach ((Address address, Account before) in _accounts)
         {
-            AccountProof proof = host.Replica.Disk!.TryProve(state, address, [])!;
+            AccountProof proof = host.Replica.Disk!.TryProve(state, address, [], CancellationToken.None)!;
             ReadOnlySpan<byte> parent = view.Latest.Header.StateRoot.ToArray();
             foreach (Bytes node in proof.Nodes)
             {

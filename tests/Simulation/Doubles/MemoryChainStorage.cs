@@ -147,7 +147,8 @@ public sealed class MemoryChainStorage(int historyBlocks = 256) : IChainStorage
     }
 
     /// <inheritdoc/>
-    public AccountProof? TryProve(IStateReader state, in Address address, ReadOnlySpan<UInt256> slots) => null;
+    public AccountProof? TryProve(
+        IStateReader state, in Address address, ReadOnlySpan<UInt256> slots, CancellationToken token) => null;
 
     /// <inheritdoc/>
     public void Dispose()
