@@ -62,7 +62,7 @@ internal static class Program
         };
         Option<FileInfo> node = new("--program")
         {
-            Description = "For cluster, flood, ingest, interfaces, pipeline and realistic: the preconf-cloud.dll to start",
+            Description = "For the subjects that start a node: the preconf-cloud.dll to start",
         };
         node.AcceptExistingOnly();
         delay.Validators.Add(result =>

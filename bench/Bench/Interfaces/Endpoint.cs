@@ -67,8 +67,8 @@ internal sealed class Endpoint(Uri rpc) : IDisposable
 
     private async Task<byte[]> SendAsync(string method, string text, CancellationToken token)
     {
-        using StringContent body = new(
-            $$"""{"jsonrpc":"2.0","id":1,"method":"{{method}}","params":{{text}}}""", Encoding.UTF8, "application/json");
+        string call = $$"""{"jsonrpc":"2.0","id":1,"method":"{{method}}","params":{{text}}}""";
+        using StringContent body = new(call, Encoding.UTF8, "application/json");
         using HttpResponseMessage answer = method == "GET"
             ? await _http.GetAsync(new Uri($"/api/v1/{text}", UriKind.Relative), token)
             : await _http.PostAsync(rpc, body, token);
