@@ -1,5 +1,6 @@
 using Cloud.Bridge.Tokens;
 using Cloud.Bridge.Withdrawals;
+using Cloud.Execution.State;
 using Cloud.L1.Client;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Inputs;
@@ -72,7 +73,8 @@ internal sealed class ClaimRun(
 
         if (pair is null)
         {
-            return state.TryProve(session.Account, []) is { Account.Balance: { IsZero: false } wei } account
+            AccountProof? account = state.TryProve(session.Account, [], cancellationToken);
+            return account is { Account.Balance: { IsZero: false } wei }
                 ? [(portal, PortalCalls.ClaimBalance(to, last.Posted.Record, header, account.Nodes), wei)]
                 : [];
         }
@@ -82,7 +84,7 @@ internal sealed class ClaimRun(
         foreach (Address onL2 in await TokenFinder.ListAsync(session.Rollup, _bridge, pair, cancellationToken)
             .ConfigureAwait(false))
         {
-            if (state.TryProve(onL2, [slot]) is { Storage: [{ Value.IsZero: false } balance] } proof)
+            if (state.TryProve(onL2, [slot], cancellationToken) is { Storage: [{ Value.IsZero: false } balance] } proof)
             {
                 Bytes claim =
                     TokenBridge.Claim(_token, onL2, to, last.Posted.Record, header, proof.Nodes, balance.Nodes);

@@ -42,7 +42,8 @@ internal sealed record WithdrawalsInFlight(IReadOnlyList<Withdrawal> Found, ulon
         }
 
         // Slot 1 of the message passer counts its messages.
-        ulong count = (ulong)(state.TryProve(Withdrawal.MessagePasser, [UInt256.One])?.Storage[0].Value ?? default);
+        AccountProof? passer = state.TryProve(Withdrawal.MessagePasser, [UInt256.One], cancellationToken);
+        ulong count = (ulong)(passer?.Storage[0].Value ?? default);
         if ((ulong)known.Count < count)
         {
             Chain l1 = session.L1;

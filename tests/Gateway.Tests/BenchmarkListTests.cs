@@ -19,7 +19,8 @@ public sealed class BenchmarkListTests
             chain.Services.GetRequiredService<RpcMethodTable>().Names,
             method => Assert.Contains($"\n{method} ", list, StringComparison.Ordinal));
 
-        JsonElement routes = (await chain.GetAsync("/api/v1/openapi.json")).GetProperty("paths");
+        JsonElement routes = (await chain.Http.GetFromJsonAsync<JsonElement>(
+            "/api/v1/openapi.json", TestContext.Current.CancellationToken)).GetProperty("paths");
         Assert.All(
             routes.EnumerateObject().Select(static route => route.Name["/api/v1/".Length..])
                 .Where(static route => !route.StartsWith("events", StringComparison.Ordinal)),

@@ -32,7 +32,7 @@ internal sealed class InterfacesSubject : ISubject
     private static async Task RunAsync(BenchRun bench, string scratch, CancellationToken token)
     {
         ChainSize size = bench.Size(new ChainSize(50_000, 5_000, 500_000, 1_000), new(1_000, 100, 1_000, 10));
-        await Console.Error.WriteLineAsync($"== making a chain of {size}");
+        await Console.Error.WriteLineAsync($"== making a chain of {size}".AsMemory(), token);
         MadeChain chain = new(scratch);
         await ChainMaker.MakeAsync(chain, size, token);
         AddressIndexMaker.Fill(chain, token);

@@ -13,6 +13,8 @@ public sealed class WorldStateTests
     private static readonly Address Alice = Address.Parse("0x00000000000000000000000000000000000000a1");
     private static readonly Address Bob = Address.Parse("0x00000000000000000000000000000000000000b0");
 
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
     [Fact]
     public void A_new_state_is_empty_and_has_the_root_of_nothing()
     {
@@ -49,7 +51,7 @@ public sealed class WorldStateTests
         JsonElement expected = golden.GetProperty("proof");
         for (int i = 0; i < 2; i++)
         {
-            AccountProof proof = layer.TryProve(Address.Parse(expected.GetProperty("address").GetString()!), [3, 0x63])!;
+            AccountProof proof = layer.TryProve(Address.Parse(expected.GetProperty("address").GetString()!), [3, 0x63], Token)!;
             Assert.Equal(Strings(expected.GetProperty("accountProof")), proof.Nodes.Select(n => n.ToString()));
             Assert.Equal(Strings(expected.GetProperty("storageProof")[0].GetProperty("proof")), proof.Storage[0].Nodes.Select(n => n.ToString()));
             Assert.Equal(Strings(expected.GetProperty("storageProof")[1].GetProperty("proof")), proof.Storage[1].Nodes.Select(n => n.ToString()));
@@ -89,7 +91,7 @@ public sealed class WorldStateTests
             for (int i = 0; i < RandomChanges.AddressCount; i += 7)
             {
                 Address address = RandomChanges.AddressAt(i);
-                AccountProof proof = ((StateLayer)view!).TryProve(in address, [1, 2, 3])!;
+                AccountProof proof = ((StateLayer)view!).TryProve(in address, [1, 2, 3], Token)!;
                 Assert.True(MerkleProof.Verify(root, proof));
                 Assert.Equal(view.TryGetAccount(in address, out Account account) ? account : null, proof.Account);
                 Assert.Equal(view.GetStorage(in address, 2), proof.Storage[1].Value);
@@ -132,7 +134,7 @@ public sealed class WorldStateTests
         Assert.True(world.TryFlatten(left, Keccak256.Hash([1])));
         Assert.Null(right.TryExtend(Set(Bob, 5), 2));
         Assert.Null(rightChild.TryExtend(Set(Bob, 5), 3));
-        Assert.Null(rightChild.TryProve(in Alice, []));
+        Assert.Null(rightChild.TryProve(in Alice, [], Token));
         Assert.False(world.TryFlatten(rightChild, default));
         Assert.Equal(3UL, Balance(rightChild, Alice));
         Assert.Equal(1UL, Balance(genesis, Alice));
@@ -244,7 +246,7 @@ public sealed class WorldStateTests
             if (number % 5 == 0)
             {
                 await flattener;
-                flattener = Task.Run(() => Assert.True(world.TryFlatten(layer, default)), TestContext.Current.CancellationToken);
+                flattener = Task.Run(() => Assert.True(world.TryFlatten(layer, default)), Token);
             }
         }
 
@@ -277,7 +279,7 @@ public sealed class WorldStateTests
                         Assert.True(MerkleProof.Verify(before.StateRoot, before.TryProve(AddressAt(random.Next(Accounts)), [])!));
                     }
                 },
-                TestContext.Current.CancellationToken);
+                Token);
             Assert.True(world.TryFlatten(tip, default));
             await flattened.CancelAsync();
             await reader;
@@ -311,7 +313,7 @@ public sealed class WorldStateTests
         }
 
         StateLayer layer = world.Flattened.TryExtend(changes, 0)!;
-        AccountProof proof = layer.TryProve(RandomChanges.AddressAt(7), [3, 99])!;
+        AccountProof proof = layer.TryProve(RandomChanges.AddressAt(7), [3, 99], Token)!;
         Assert.True(MerkleProof.Verify(layer.StateRoot, proof));
         Assert.Equal(4UL, proof.Storage[0].Value);
         Assert.Equal(UInt256.Zero, proof.Storage[1].Value);
