@@ -141,7 +141,7 @@ node_tests() {
 lint_width() {
   local sources=('*.cs' '*.sol' '*.ts' '*.mjs' '*.sh' '*.c' '*.h') files
   mapfile -t files < <(
-    git diff --name-status --find-renames --diff-filter=AD "$last_release" -- "${sources[@]}" | awk '
+    git diff --name-status --find-renames -l0 --diff-filter=AD "$last_release" -- "${sources[@]}" | awk '
       { name = $2; sub(/.*\//, "", name); if ($1 == "D") moved[name]; else added[$2] = name }
       END { for (file in added) if (!(added[file] in moved)) print file }'
     git ls-files --others --exclude-standard -- "${sources[@]}"
