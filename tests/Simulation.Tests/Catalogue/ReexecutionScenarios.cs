@@ -33,14 +33,14 @@ public sealed class ReexecutionScenarios
             pipeline.Load(12);
             await pipeline.UntilSlot(2, TimeSpan.FromSeconds(0.5));
 
-            // The builder is the first to execute the transaction, and loses its tip.
-            pipeline.LosesChange = address =>
+            // The builder is the first to execute the transaction, and adds its tip to a wrong balance.
+            pipeline.Misreads = address =>
             {
-                bool isLost = address == Payee;
-                pipeline.LosesChange = isLost ? null : pipeline.LosesChange;
-                return isLost;
+                bool isWrong = address == Payee;
+                pipeline.Misreads = isWrong ? null : pipeline.Misreads;
+                return isWrong;
             };
-            await pipeline.Until(() => pipeline.LosesChange is null, what: "the defect");
+            await pipeline.Until(() => pipeline.Misreads is null, what: "the defect");
             DateTimeOffset planted = pipeline.Now;
             await pipeline.UntilSlot(4);
 

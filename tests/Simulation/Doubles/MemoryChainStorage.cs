@@ -20,7 +20,7 @@ public sealed class MemoryChainStorage(int historyBlocks = 256) : IChainStorage
     private readonly Dictionary<Hash256, TransactionPlace> _transactions = [];
 
     /// <summary>A planted defect of execution, see <see cref="MemoryState.EmptyWith"/>; null for none.</summary>
-    public Func<Address, bool>? LosesChange { get; init; }
+    public Func<Address, bool>? Misreads { get; init; }
 
     /// <summary>Wraps the genesis state, which all others extend; null to leave it as it is.</summary>
     public Func<IStateLayer, IStateLayer>? WrapState { get; init; }
@@ -53,7 +53,7 @@ public sealed class MemoryChainStorage(int historyBlocks = 256) : IChainStorage
             return head;
         }
 
-        IStateLayer state = MemoryState.EmptyWith(LosesChange).Extend(GenesisBlock.ChangesOf(genesis));
+        IStateLayer state = MemoryState.EmptyWith(Misreads).Extend(GenesisBlock.ChangesOf(genesis));
         BlockHeader header = GenesisBlock.HeaderOf(genesis, state.Root);
         Add(new Block(header, []), [], WrapState?.Invoke(state) ?? state);
         return header;

@@ -29,13 +29,13 @@ public sealed class MemoryState : IStateLayer
     /// <inheritdoc/>
     public Hash256 Root { get; }
 
-    private Func<Address, bool>? LosesChange { get; init; }
+    private Func<Address, bool>? Misreads { get; init; }
 
     /// <summary>A state without accounts that has a planted defect, and so has every state on top of it.</summary>
-    /// <param name="losesChange">Asked for each account that changes: whether the change is lost.</param>
+    /// <param name="misreads">Asked for each read of an account: whether it gives one wei too much.</param>
     /// <returns>The state.</returns>
-    public static MemoryState EmptyWith(Func<Address, bool>? losesChange) =>
-        new(Empty._accounts, Empty._code, UInt256.Zero) { LosesChange = losesChange };
+    public static MemoryState EmptyWith(Func<Address, bool>? misreads) =>
+        new(Empty._accounts, Empty._code, UInt256.Zero) { Misreads = misreads };
 
     /// <inheritdoc/>
     public IStateLayer Extend(StateChanges changes)
@@ -50,11 +50,6 @@ public sealed class MemoryState : IStateLayer
         UInt256 sum = _sum;
         foreach ((Address address, AccountChange change) in changes.Accounts)
         {
-            if (LosesChange?.Invoke(address) == true)
-            {
-                continue;
-            }
-
             bool existed = accounts.TryGetValue(address, out Entry? before);
             ImmutableDictionary<UInt256, UInt256> storage = before?.Storage ?? ImmutableDictionary<UInt256, UInt256>.Empty;
             if (existed)
@@ -108,7 +103,7 @@ public sealed class MemoryState : IStateLayer
 
         return new MemoryState(accounts.ToImmutable(), _code.SetItems(changes.Code), in sum)
         {
-            LosesChange = LosesChange,
+            Misreads = Misreads,
         };
     }
 
@@ -117,6 +112,11 @@ public sealed class MemoryState : IStateLayer
     {
         bool found = _accounts.TryGetValue(address, out Entry? entry);
         account = entry?.Account ?? default;
+        if (Misreads?.Invoke(address) == true)
+        {
+            account = account with { Balance = account.Balance + 1 };
+        }
+
         return found;
     }
 

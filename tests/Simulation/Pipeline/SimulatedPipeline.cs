@@ -209,8 +209,8 @@ public sealed partial class SimulatedPipeline
     /// <summary>What L1's followers find out about the attestations of a posted checkpoint, where whoever posted it replaced them: null for what was sent.</summary>
     public Func<CheckpointPublication, AttestationVerdict?>? Replaced { get; set; }
 
-    /// <summary>Asked whenever an execution changes an account: whether the change is lost. Null for never.</summary>
-    public Func<Address, bool>? LosesChange { get; set; }
+    /// <summary>Asked for each read of an account: whether it gives one wei too much. Null for never.</summary>
+    public Func<Address, bool>? Misreads { get; set; }
 
     /// <summary>Signatures in the order in which they left validators' keys, where the setup keeps a log.</summary>
     public IReadOnlyList<(Address Validator, Duty Duty, DateTimeOffset At)> Signed => _signed;
@@ -651,7 +651,7 @@ public sealed partial class SimulatedPipeline
             int backlogBlocks = (int)(Genesis.Backlog?.MaxSlots ?? 0) * Genesis.Timing.MaxChunksPerSlot;
             MemoryChainStorage chain = new(HistoryBlocks + backlogBlocks)
             {
-                LosesChange = address => LosesChange?.Invoke(address) == true,
+                Misreads = address => Misreads?.Invoke(address) == true,
                 WrapState = Setup.WrapState,
             };
             _disks[silo] = disk = (chain, new MemoryJournal());
