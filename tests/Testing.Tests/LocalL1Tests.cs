@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Cloud.L1.JsonRpc;
 using Cloud.Testing.L1;
 
@@ -31,6 +33,25 @@ public sealed class LocalL1Tests : IDisposable
         ulong kept = await RunAsync(blocks: 3, keeps: true);
         await File.WriteAllTextAsync(Path.Combine(_folder, "state.ended.json"), "", TestContext.Current.CancellationToken);
         Assert.Equal(kept + 2, await RunAsync(blocks: 2));
+    }
+
+    [Fact]
+    public async Task A_stop_mines_what_is_pending_so_that_no_block_is_saved_in_part()
+    {
+        Assert.SkipWhen(AnvilProcess.Find() is null, "anvil is not installed: run ./test.sh once");
+        CancellationToken token = TestContext.Current.CancellationToken;
+        DateTimeOffset now = TimeProvider.System.GetUtcNow();
+        string hash;
+        await using (LocalL1 first = await LocalL1.StartAsync(_folder, now, cancellationToken: token))
+        {
+            JsonObject transfer = new() { ["from"] = $"{LocalL1.Rich.Address}", ["to"] = $"{LocalL1.Rich.Address}" };
+            await first.RunAsync(TimeSpan.FromHours(1), token);
+            hash = $"{await first.Rpc.CallAsync("eth_sendTransaction", [transfer], token)}";
+        }
+
+        await using LocalL1 second = await LocalL1.StartAsync(_folder, now, cancellationToken: token);
+        JsonElement receipt = await second.Rpc.CallAsync("eth_getTransactionReceipt", [hash], token);
+        Assert.Equal(JsonValueKind.Object, receipt.ValueKind);
     }
 
     [Fact]

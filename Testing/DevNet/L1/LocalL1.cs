@@ -33,6 +33,7 @@ public sealed class LocalL1 : IAsyncDisposable
     private (DateTimeOffset Time, long Stamp)? _clock;
     private HabitsProxy? _proxy;
     private HttpJsonRpc? _throughProxy;
+    private bool _isMining;
 
     private LocalL1(AnvilProcess anvil, string state)
     {
@@ -190,6 +191,7 @@ public sealed class LocalL1 : IAsyncDisposable
     {
         await AskAsync("evm_setAutomine", [false], cancellationToken).ConfigureAwait(false);
         await AskAsync("evm_setIntervalMining", [(long)interval.TotalSeconds], cancellationToken).ConfigureAwait(false);
+        _isMining = interval > TimeSpan.Zero;
     }
 
     /// <summary>Gives an account money from nowhere.</summary>
@@ -233,6 +235,12 @@ public sealed class LocalL1 : IAsyncDisposable
         if (_proxy is not null)
         {
             await _proxy.DisposeAsync().ConfigureAwait(false);
+        }
+
+        if (_isMining)
+        {
+            // An anvil that has ended, or does not answer, cannot be helped.
+            await FinishBlockAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await _anvil.DisposeAsync().ConfigureAwait(false);
@@ -309,6 +317,19 @@ public sealed class LocalL1 : IAsyncDisposable
             {
                 // The one before stays.
             }
+        }
+    }
+
+    /// <summary>Anvil that ends while it mines saves the block's state without the block and its events.</summary>
+    private async Task FinishBlockAsync()
+    {
+        await RunAsync(TimeSpan.Zero).ConfigureAwait(false);
+
+        // A transaction is pending until its block is stored, and a further block waits for that one.
+        JsonElement pool = await _anvil.AskAsync("txpool_status", []).ConfigureAwait(false);
+        if (!pool.GetProperty("pending").ValueEquals("0x0"))
+        {
+            await MineAsync().ConfigureAwait(false);
         }
     }
 
