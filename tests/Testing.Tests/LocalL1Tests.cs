@@ -35,22 +35,29 @@ public sealed class LocalL1Tests : IDisposable
         Assert.Equal(kept + 2, await RunAsync(blocks: 2));
     }
 
-    [Fact]
-    public async Task A_stop_mines_what_is_pending_so_that_no_block_is_saved_in_part()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_stop_mines_what_is_pending_so_that_no_block_is_saved_in_part(bool isPausedFirst)
     {
         Assert.SkipWhen(AnvilProcess.Find() is null, "anvil is not installed: run ./test.sh once");
         CancellationToken token = TestContext.Current.CancellationToken;
-        DateTimeOffset now = TimeProvider.System.GetUtcNow();
         string hash;
-        await using (LocalL1 first = await LocalL1.StartAsync(_folder, now, cancellationToken: token))
+        await using (DevNetL1 first = new())
         {
-            JsonObject transfer = new() { ["from"] = $"{LocalL1.Rich.Address}", ["to"] = $"{LocalL1.Rich.Address}" };
+            await first.OpenAsync(_folder, isNew: true, token);
             await first.RunAsync(TimeSpan.FromHours(1), token);
-            hash = $"{await first.Rpc.CallAsync("eth_sendTransaction", [transfer], token)}";
+            JsonObject transfer = new() { ["from"] = $"{LocalL1.Rich.Address}", ["to"] = $"{LocalL1.Rich.Address}" };
+            hash = $"{await first.Chain.Rpc.CallAsync("eth_sendTransaction", [transfer], token)}";
+            if (isPausedFirst)
+            {
+                first.Stop();
+            }
         }
 
-        await using LocalL1 second = await LocalL1.StartAsync(_folder, now, cancellationToken: token);
-        JsonElement receipt = await second.Rpc.CallAsync("eth_getTransactionReceipt", [hash], token);
+        await using DevNetL1 second = new();
+        await second.OpenAsync(_folder, isNew: false, token);
+        JsonElement receipt = await second.Chain.Rpc.CallAsync("eth_getTransactionReceipt", [hash], token);
         Assert.Equal(JsonValueKind.Object, receipt.ValueKind);
     }
 

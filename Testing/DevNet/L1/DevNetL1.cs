@@ -160,7 +160,7 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
     {
         try
         {
-            await Chain.RunAsync(TimeSpan.Zero).ConfigureAwait(false);
+            await Chain.StopMiningAsync().ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is InvalidOperationException or L1Exception)
         {

@@ -240,7 +240,7 @@ public sealed class LocalL1 : IAsyncDisposable
         if (_isMining)
         {
             // An anvil that has ended, or does not answer, cannot be helped.
-            await FinishBlockAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await StopMiningAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await _anvil.DisposeAsync().ConfigureAwait(false);
@@ -260,6 +260,19 @@ public sealed class LocalL1 : IAsyncDisposable
     /// <summary>Anvil then takes blobs unchecked. Loading what checks them costs each anvil seconds of a CPU.</summary>
     internal Task TrustSendersAsync(CancellationToken cancellationToken) =>
         AskAsync("anvil_autoImpersonateAccount", [true], cancellationToken);
+
+    /// <summary>Waits for the last block: anvil that ends during one saves its state without its events.</summary>
+    internal async Task StopMiningAsync()
+    {
+        await RunAsync(TimeSpan.Zero).ConfigureAwait(false);
+
+        // A transaction is pending until its block is stored, and a further block waits for that one.
+        JsonElement pool = await _anvil.AskAsync("txpool_status", []).ConfigureAwait(false);
+        if (!pool.GetProperty("pending").ValueEquals("0x0"))
+        {
+            await MineAsync().ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Keeps the chain as it is now.</summary>
     internal Task KeepAsync(CancellationToken cancellationToken) => DurableFile.WriteAsync(_state, stream => _anvil.CopyStateAsync(stream, cancellationToken));
@@ -317,19 +330,6 @@ public sealed class LocalL1 : IAsyncDisposable
             {
                 // The one before stays.
             }
-        }
-    }
-
-    /// <summary>Anvil that ends while it mines saves the block's state without the block and its events.</summary>
-    private async Task FinishBlockAsync()
-    {
-        await RunAsync(TimeSpan.Zero).ConfigureAwait(false);
-
-        // A transaction is pending until its block is stored, and a further block waits for that one.
-        JsonElement pool = await _anvil.AskAsync("txpool_status", []).ConfigureAwait(false);
-        if (!pool.GetProperty("pending").ValueEquals("0x0"))
-        {
-            await MineAsync().ConfigureAwait(false);
         }
     }
 
