@@ -12,6 +12,9 @@ internal sealed class InterfacesSubject : ISubject
     // Anvil's chain is short, so these inputs are not the same there.
     private static readonly string[] OfOldBlocks = ["eth_feeHistory", "eth_getLogs", "eth_getProof"];
 
+    // Anvil's time for these grows with the square of a block's transactions, to minutes for the large block.
+    private static readonly string[] Quadratic = ["debug_traceBlockByHash", "debug_traceBlockByNumber"];
+
     public string Name => "interfaces";
 
     public string Summary => "each JSON-RPC method, status route and command on an old chain, beside anvil";
@@ -87,6 +90,7 @@ internal sealed class InterfacesSubject : ISubject
             {
                 return request.Name is "GET" or "cloud" || input == "old"
                     || (request.IsLarge && OfOldBlocks.Contains(request.Name))
+                    || (input == "large" && Quadratic.Contains(request.Name))
                     ? null
                     : await theirs.TimeAsync(request, input, bench.Budget / 5, token);
             }
