@@ -71,7 +71,7 @@ internal sealed class InterfacesSubject : ISubject
             foreach (string input in inputs)
             {
                 bench.AddLowerIsBetter(
-                    $"{request.Title}{(input == "" ? "" : $", {input}")}",
+                    $"{request.Title}{(input == "" ? "" : $", {input}")}{(request.IsOfBlock ? " block" : "")}",
                     "ms",
                     request.Name == "cloud"
                         ? await TimeCommandAsync(ours.Fill(request, input), l1.Address, token)

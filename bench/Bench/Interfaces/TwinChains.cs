@@ -117,6 +117,7 @@ internal sealed class TwinChains(Endpoint ours, Endpoint anvil, CancellationToke
         Dictionary<string, string> values = new()
         {
             ["$user"] = $"{ChainTraffic.User.Address}",
+            ["$sender"] = $"{ChainTraffic.Crowd[0].Address}",
             ["$logger"] = $"{ChainTraffic.Logger}",
             ["$history"] = $"{SystemContracts.BlockHashHistory}",
             ["$slots"] = string.Join(',', Enumerable.Range(0, 100).Select(static slot => $"\"0x{slot:x64}\"")),
