@@ -30,16 +30,19 @@ internal sealed class GrainLogStore([FromKeyedServices(GrainStates.Storage)] IGr
         return new StoredLog(term, VersionOf(term, entries.Count + 1), entries);
     }
 
-    public Task<string?> BeginAsync(string name, string version, ulong term) => WriteAsync(name, 0, term, []);
+    public Task<string?> BeginAsync(string name, string version, ulong term) =>
+        WriteAsync(name, 0, term, [], over: Parse(version).Term);
 
     public Task<string?> AppendAsync(string name, string version, byte[] entry)
     {
+        (ulong term, int next) = Parse(version);
+        return WriteAsync(name, next, term, entry, over: null);
+    }
+
+    private static (ulong Term, int Next) Parse(string version)
+    {
         string[] parts = version.Split('/');
-        return WriteAsync(
-            name,
-            int.Parse(parts[1], CultureInfo.InvariantCulture),
-            ulong.Parse(parts[0], CultureInfo.InvariantCulture),
-            entry);
+        return (ulong.Parse(parts[0], CultureInfo.InvariantCulture), int.Parse(parts[1], CultureInfo.InvariantCulture));
     }
 
     private static string VersionOf(ulong term, int next) => FormattableString.Invariant($"{term}/{next}");
@@ -56,10 +59,10 @@ internal sealed class GrainLogStore([FromKeyedServices(GrainStates.Storage)] IGr
         return state;
     }
 
-    private async Task<string?> WriteAsync(string name, int place, ulong term, byte[] entry)
+    private async Task<string?> WriteAsync(string name, int place, ulong term, byte[] entry, ulong? over)
     {
         GrainState<LogPlace> state = await ReadAsync(name, place);
-        if (TermOf(state) >= term)
+        if (TermOf(state) >= term || (over is not null && TermOf(state) != over))
         {
             return null;
         }

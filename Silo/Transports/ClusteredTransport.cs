@@ -169,6 +169,21 @@ internal sealed class ClusteredTransport : IGossip, ISyncStatus, IMembership, IH
             .RunAsync(cancellationToken);
     }
 
+    public async Task<bool> EndUnusedAsync(ulong slot, Address proposer, CancellationToken cancellationToken)
+    {
+        SharedLog log = new(_logs, _rollup.Context.Rollup, proposer, slot, _scope.Runner);
+        RetryPolicy policy = new(_rollup.Timetable.Consensus.SyncedDeadline(slot)) { RetriesExceptions = true };
+        bool isEnded = false;
+        await _scope.Runner.RetryAsync(DutyKind.Propose, slot, policy, TryAsync, cancellationToken);
+        return isEnded;
+
+        async Task<bool> TryAsync(int attempt)
+        {
+            isEnded = await log.EndIfEmptyAsync();
+            return true;
+        }
+    }
+
     public void Announce(Flashblock flashblock) => _relay.Send(flashblock);
 
     public void Announce(ChunkProposal proposal) => _relay.Send(proposal);

@@ -45,6 +45,9 @@ internal sealed class LocalTransport(LocalReplica replica, ArchiveLease? lease =
     public Task TakeOverAsync(
         ulong slot, Address proposer, ISigningLedger ledger, CancellationToken cancellationToken) => Task.CompletedTask;
 
+    /// <summary>There is no other process. Between two slots of this one, the replica decides.</summary>
+    public Task<bool> EndUnusedAsync(ulong slot, Address proposer, CancellationToken cancellationToken) => Allowed;
+
     public void Announce(Flashblock flashblock)
     {
     }

@@ -24,6 +24,9 @@ internal sealed class SharedLog(ILogStore store, Address rollup, Address key, ul
     // A ledger that has taken the term of so many slots later signs nothing in this one any more.
     private const ulong Logs = 6;
 
+    // The only byte of the entry with which another slot ends the log. A packed flashblock is longer.
+    private const byte End = 0;
+
     private readonly string _name = $"{rollup}-{key}-{slot % Logs}".ToLowerInvariant();
 
     // Null before the first read, and after a write that did not succeed.
@@ -63,6 +66,31 @@ internal sealed class SharedLog(ILogStore store, Address rollup, Address key, ul
     public async Task<bool> BeginAsync() => await RaiseAsync(Term) == Term;
 
     public Task EndAsync() => RaiseAsync(Term + 1);
+
+    /// <summary>Ends the log for a later slot's proposer, unless it has a flashblock.</summary>
+    /// <returns>False if it has one, which a silo may have shown.</returns>
+    internal async Task<bool> EndIfEmptyAsync()
+    {
+        for (int attempt = 1; attempt <= Attempts; attempt++)
+        {
+            Known known = await LoadAsync();
+            if (known.Term > Term || !known.Flashblocks.IsEmpty)
+            {
+                return known.Flashblocks.IsEmpty;
+            }
+
+            // The write competes with the slot's own next one, which is the log's beginning or its first flashblock.
+            Task<string?> ending = known.Term < Term
+                ? store.BeginAsync(_name, known.Version, Term + 1)
+                : store.AppendAsync(_name, known.Version, [End]);
+            if (await ending is not null)
+            {
+                return true;
+            }
+        }
+
+        throw Contended();
+    }
 
     public async Task<LedgerOutcome.Refused?> AppendAsync(FlashblockPayload payload)
     {
@@ -165,7 +193,7 @@ internal sealed class SharedLog(ILogStore store, Address rollup, Address key, ul
     {
         StoredLog stored = await store.ReadAsync(_name);
         IReadOnlyList<byte[]> entries = stored.Term == Term ? stored.Entries : [];
-        return _known = new Known(
+        return _known = entries is [.., [End]] ? new Known(Term + 1, stored.Version, 0, Known.None) : new Known(
             stored.Term,
             stored.Version,
             entries.Count(static entry => entry.Length == 0),

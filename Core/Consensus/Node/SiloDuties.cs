@@ -179,7 +179,8 @@ internal sealed class SiloDuties : ITransportInbox
             new(_transport.Gossip, _transport.Handover, slot, _rollup, _options, _chunkTallies, _scope);
         SlotPublication publication =
             new(ledger, _sender, slot, _rollup, _options, Local, _chunkTallies, _slotTallies, _scope);
-        ParentSearch parentSearch = new(slot, self, _pulse, _rollup, Local, _scope.Time, _scope.Logger);
+        ParentSearch parentSearch =
+            new(slot, self, _pulse, _transport.Handover, _rollup, Local, _scope.Time, _scope.Logger);
         ListProposer? lists = Batches is null ? null : new(
             slot, self, Batches, NewCertifier(Batches, ledger), ledger, _rollup, _options, Local, _committees,
             _members, Turns, _requests, _scope);

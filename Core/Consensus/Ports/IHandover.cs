@@ -17,4 +17,8 @@ internal interface IHandover
 
     /// <summary>Brings into the replica what the proposer signed for the slot in another process.</summary>
     Task TakeOverAsync(ulong slot, Address proposer, ISigningLedger ledger, CancellationToken cancellationToken);
+
+    /// <summary>Makes sure that no other process begins a slot of this installation any more.</summary>
+    /// <returns>False if one may have begun it.</returns>
+    Task<bool> EndUnusedAsync(ulong slot, Address proposer, CancellationToken cancellationToken);
 }

@@ -19,6 +19,7 @@ internal sealed partial class ParentSearch(
     ulong slot,
     Address self,
     AgreementPulse pulse,
+    IHandover handover,
     RollupSettings rollup,
     ILocal<IBuildingReplica> replica,
     TimeProvider time,
@@ -29,9 +30,11 @@ internal sealed partial class ParentSearch(
     private DateTimeOffset? _missesSince;
     private DateTimeOffset? _warnAt;
 
+    // An earlier slot that has begun in another process, although this one has seen nothing of it.
+    private ulong? _unheard;
+
     /// <summary>Until when the slot's first flashblock reaches another silo while the next slot waits for it.</summary>
-    internal DateTimeOffset ShowsBy =>
-        Times.FrameStart(slot + 1) + rollup.Timetable.LimitWait(rollup.Timetable.Budgets.Init);
+    internal DateTimeOffset ShowsBy => (pulse.Now?.DeadlineOf(slot) ?? Times.SyncedDeadline(slot)) - Times.Timing.Chunk;
 
     private ConsensusTimetable Times => rollup.Timetable.Consensus;
 
@@ -65,7 +68,7 @@ internal sealed partial class ParentSearch(
                     break;
                 case ParentChoice.Chosen chosen when pulse.Now is { } now
                     && MayBegin(key, now, chosen, isPatient: time.GetUtcNow() < patience):
-                    if (!buildsNow || await MayBuildAsync(key, now, chosen))
+                    if (!buildsNow || await MayBuildAsync(key, now, chosen, cancellationToken))
                     {
                         return chosen;
                     }
@@ -110,7 +113,8 @@ internal sealed partial class ParentSearch(
     }
 
     /// <summary>Whether the slot keeps its parent whatever others do. If not, this brings that about.</summary>
-    private async ValueTask<bool> MayBuildAsync(ISigningLedger key, Situation now, ParentChoice.Chosen parent)
+    private async ValueTask<bool> MayBuildAsync(
+        ISigningLedger key, Situation now, ParentChoice.Chosen parent, CancellationToken cancellationToken)
     {
         // A slot's last votes have a chunk's time to arrive.
         ulong votedFrom = Math.Min(slot, now.FindOverdueBefore(time.GetUtcNow() - Times.Timing.Chunk));
@@ -134,7 +138,30 @@ internal sealed partial class ParentSearch(
             return false;
         }
 
+        if (!await EndUnseenAsync(now, parent, cancellationToken))
+        {
+            return false;
+        }
+
         LogParent(logger, slot, parent.Block.Number, parent.Slot ?? 0);
+        return true;
+    }
+
+    /// <summary>Rule 2: ends this installation's running slots after the parent. False if one has begun.</summary>
+    private async ValueTask<bool> EndUnseenAsync(
+        Situation now, ParentChoice.Chosen parent, CancellationToken cancellationToken)
+    {
+        ulong running = Math.Max(now.Undecided.Slot, now.FindOverdueBefore(time.GetUtcNow()));
+        for (ulong unseen = Math.Max(running, parent.Slot + 1 ?? 0); unseen < slot; unseen++)
+        {
+            if (now.HasProposerOf(unseen) && (unseen == _unheard || !await handover.EndUnusedAsync(
+                unseen, now.CommitteeOf(unseen)!.ProposerAt(unseen), cancellationToken)))
+            {
+                _unheard = unseen;
+                return false;
+            }
+        }
+
         return true;
     }
 

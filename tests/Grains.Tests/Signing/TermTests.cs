@@ -1,3 +1,4 @@
+using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Signing;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
@@ -63,6 +64,32 @@ public sealed class TermTests : IDisposable
         Assert.Equal([Payload(0, 0), Payload(0, 1)], await first.FindFlashblocksAsync(Slot));
         Assert.IsType<LedgerOutcome.Signed>(await first.SignAsync(Payload(0, 2)));
         Assert.True(Assert.IsType<LedgerOutcome.Refused>(await next.SignAsync(Payload(0, 3))).IsTakenOver);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_slot_whose_empty_log_a_later_proposer_has_ended_gets_no_flashblock(bool hasTerm)
+    {
+        SigningLedger ledger = await _host.OpenAsync();
+        Assert.Null(hasTerm ? await ledger.TakeTermAsync(Slot) : null);
+
+        Assert.True(await EndIfEmptyAsync());
+
+        Assert.IsType<LedgerOutcome.Refused>(await ledger.SignAsync(Payload(0, 0)));
+        SigningLedger next = await _host.OpenAsync();
+        Assert.Empty((await next.FindFlashblocksAsync(Slot))!);
+        Assert.IsType<LedgerOutcome.Refused>(await next.SignAsync(Payload(0, 0)));
+        Assert.True(await EndIfEmptyAsync());
+    }
+
+    [Fact]
+    public async Task A_later_proposer_does_not_end_a_log_that_has_a_flashblock()
+    {
+        SigningLedger ledger = await _host.OpenAsync();
+        Assert.IsType<LedgerOutcome.Signed>(await ledger.SignAsync(Payload(0, 0)));
+        Assert.False(await EndIfEmptyAsync());
+        Assert.IsType<LedgerOutcome.Signed>(await ledger.SignAsync(Payload(0, 1)));
     }
 
     [Fact]
@@ -161,6 +188,8 @@ public sealed class TermTests : IDisposable
         Assert.IsType<LedgerOutcome.Refused>(await ledger.SignAsync(Other(Payload(0, 1))));
         Assert.IsType<LedgerOutcome.Signed>(await ledger.SignAsync(Payload(0, 0, Slot + 1)));
     }
+
+    private Task<bool> EndIfEmptyAsync() => ((SharedLog)_host.OpenLog(_rollup.Proposer, Slot)).EndIfEmptyAsync();
 
     private static FlashblockPayload Other(FlashblockPayload payload) =>
         payload.WithTransactions([TestRollup.Body(0, "other")]);

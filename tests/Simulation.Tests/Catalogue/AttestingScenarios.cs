@@ -1,3 +1,4 @@
+using Cloud.Consensus.Cluster;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Grains.Interfaces.Feed;
@@ -11,6 +12,7 @@ using Cloud.Replica.Attestation;
 using Cloud.Replica.Events;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Tests.Support;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Simulation.Tests.Catalogue;
 
@@ -122,6 +124,10 @@ public sealed class AttestingScenarios
             pipeline.Load(6);
             if (what == "later slot")
             {
+                // Slot 4 would wait for a flashblock of slot 3 that is in the log, although its key signs nothing.
+                ILogStore logs = pipeline.Context.Silos[0].Services.GetRequiredService<ILogStore>();
+                Assert.True(await new SharedLog(logs, pipeline.Genesis.Rollup, bad, 3, null!).EndIfEmptyAsync());
+
                 // The silo that is still to build slot 3 begins slot 4 only when that cannot come any more.
                 await pipeline.UntilSlot(3);
                 string builder = (await pipeline.Grains.Validator(bad).Wake(3)).Silo;
