@@ -35,6 +35,42 @@ public sealed class LocalL1Tests : IDisposable
         Assert.Equal(kept + 2, await RunAsync(blocks: 2));
     }
 
+    [Fact]
+    public async Task A_saving_mines_what_is_pending_so_that_no_block_is_saved_in_part_and_the_blocks_go_on()
+    {
+        Assert.SkipWhen(AnvilProcess.Find() is null, "anvil is not installed: run ./test.sh once");
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await using LocalL1 l1 =
+            await LocalL1.StartAsync(_folder, TimeProvider.System.GetUtcNow(), cancellationToken: token);
+        await l1.RunAsync(TimeSpan.FromHours(1), token);
+        JsonObject transfer = new() { ["from"] = $"{LocalL1.Rich.Address}", ["to"] = $"{LocalL1.Rich.Address}" };
+        string hash = $"{await l1.Rpc.CallAsync("eth_sendTransaction", [transfer], token)}";
+
+        await l1.KeepAsync(token);
+
+        string saved = await File.ReadAllTextAsync(Path.Combine(_folder, "state.json"), token);
+        Assert.Contains(hash, saved, StringComparison.Ordinal);
+        Assert.Equal(3600, (await l1.Rpc.CallAsync("anvil_getIntervalMining", [], token)).GetInt32());
+    }
+
+    /// <summary>The guard only sees its pipe close, as it does when the node is killed.</summary>
+    [Fact]
+    public async Task The_guard_mines_what_is_pending_before_it_ends_anvil()
+    {
+        Assert.SkipWhen(AnvilProcess.Find() is null, "anvil is not installed: run ./test.sh once");
+        CancellationToken token = TestContext.Current.CancellationToken;
+        string[] options = ["--dump-state", Path.Combine(_folder, "state.json"), "--block-time", "3600"];
+        string hash;
+        await using (AnvilProcess anvil = await AnvilProcess.StartAsync(options, token))
+        {
+            anvil.FinishMiningAtEnd();
+            JsonObject transfer = new() { ["from"] = $"{LocalL1.Rich.Address}", ["to"] = $"{LocalL1.Rich.Address}" };
+            hash = $"{await anvil.AskAsync("eth_sendTransaction", [transfer], token)}";
+        }
+
+        Assert.Contains(hash, await File.ReadAllTextAsync(options[1], token), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -27,7 +27,8 @@ public sealed class AnvilProcess : IAsyncDisposable
 
     // A shell stands between: it ends anvil when this program closes the pipe to it, which the system does where the program is killed. A signal to the whole
     // group (Ctrl-C in a terminal, a job that is cancelled) must reach neither, since this program decides when L1 ends: both have a session of their own.
-    // The first argument names a file that stays locked until anvil has ended, or is empty.
+    // The first argument names a file that stays locked until anvil has ended, or is empty. A line in the pipe is a
+    // command that runs before the end.
     internal const string Session = """command -v setsid >/dev/null 2>&1 && exec setsid /bin/sh -c "$@"; exec /bin/sh -c "$@" """;
 
     internal const string Guard =
@@ -37,10 +38,24 @@ public sealed class AnvilProcess : IAsyncDisposable
         exec 3<&0
         "$@" 3<&- & child=$!
         trap '' INT TERM HUP
-        { read -r _ <&3; kill -TERM "$child" 2>/dev/null; } >/dev/null 2>&1 & guard=$!
+        { read -r last <&3 && read -r _ <&3; eval "$last"; kill -TERM "$child"; } >/dev/null 2>&1 & guard=$!
         wait "$child"; status=$?
         kill -KILL "$guard" 2>/dev/null
         exit $status
+        """;
+
+    // LocalL1.StopMiningAsync for the guard, which has only bash to speak HTTP. $0 is the port, and 15 s the patience.
+    private const string StopMining =
+        """
+        ask() {
+          body="{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"$1\",\"params\":[$2]}";
+          exec 5<>"/dev/tcp/127.0.0.1/$0";
+          printf "POST / HTTP/1.0\r\nContent-Type: application/json\r\nContent-Length: %s\r\n\r\n%s"
+            "${#body}" "$body" >&5;
+          read -r -d "" -t 15 reply <&5;
+        };
+        ask evm_setAutomine false; ask evm_setIntervalMining 0; ask txpool_status;
+        [[ $reply == *\"pending\":\"0x0\"* ]] || ask evm_mine
         """;
 
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(20);
@@ -177,6 +192,10 @@ public sealed class AnvilProcess : IAsyncDisposable
         using GZipStream unpacking = new(packed, CompressionMode.Decompress);
         await unpacking.CopyToAsync(destination, cancellationToken).ConfigureAwait(false);
     }
+
+    /// <summary>Has the guard finish the last block before it ends anvil, also if this program is killed.</summary>
+    internal void FinishMiningAtEnd() =>
+        _process.StandardInput.WriteLine($"bash -c '{StopMining.ReplaceLineEndings(" ")}' {Address.Port}");
 
     /// <summary>Lets other programs go first where processors are short.</summary>
     /// <returns>False where the system does not share processors by session (autogroup, sched(7)), or refuses.</returns>

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -29,17 +30,22 @@ public sealed class LocalL1 : IAsyncDisposable
     private readonly AnvilProcess _anvil;
     private readonly string _state;
     private readonly CancellationTokenSource _stopped = new();
+
+    // Held while the mining is changed, or is paused for a saving.
+    [SuppressMessage("Usage", "CA2213", Justification = "It has no handle, and may have waiters at the end.")]
+    private readonly SemaphoreSlim _mining = new(1);
     private readonly Task _saving;
     private (DateTimeOffset Time, long Stamp)? _clock;
     private HabitsProxy? _proxy;
     private HttpJsonRpc? _throughProxy;
-    private bool _isMining;
+    private TimeSpan _interval;
 
     private LocalL1(AnvilProcess anvil, string state)
     {
         _anvil = anvil;
         _state = state;
         Client = anvil.Client;
+        anvil.FinishMiningAtEnd();
         _saving = SaveAsync();
     }
 
@@ -189,9 +195,16 @@ public sealed class LocalL1 : IAsyncDisposable
     /// <param name="cancellationToken">Ends the wait.</param>
     public async Task RunAsync(TimeSpan interval, CancellationToken cancellationToken = default)
     {
-        await AskAsync("evm_setAutomine", [false], cancellationToken).ConfigureAwait(false);
-        await AskAsync("evm_setIntervalMining", [(long)interval.TotalSeconds], cancellationToken).ConfigureAwait(false);
-        _isMining = interval > TimeSpan.Zero;
+        await _mining.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await SetMiningAsync(interval, cancellationToken).ConfigureAwait(false);
+            _interval = interval;
+        }
+        finally
+        {
+            _mining.Release();
+        }
     }
 
     /// <summary>Gives an account money from nowhere.</summary>
@@ -237,9 +250,9 @@ public sealed class LocalL1 : IAsyncDisposable
             await _proxy.DisposeAsync().ConfigureAwait(false);
         }
 
-        if (_isMining)
+        if (_interval > TimeSpan.Zero)
         {
-            // An anvil that has ended, or does not answer, cannot be helped.
+            // The guard does the same, but within the time that anvil has for its end. A failure leaves it to that.
             await StopMiningAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
@@ -261,21 +274,54 @@ public sealed class LocalL1 : IAsyncDisposable
     internal Task TrustSendersAsync(CancellationToken cancellationToken) =>
         AskAsync("anvil_autoImpersonateAccount", [true], cancellationToken);
 
-    /// <summary>Waits for the last block: anvil that ends during one saves its state without its events.</summary>
+    /// <summary>Stops the blocks, and waits for the last one.</summary>
     internal async Task StopMiningAsync()
     {
         await RunAsync(TimeSpan.Zero).ConfigureAwait(false);
+        await FinishBlockAsync(CancellationToken.None).ConfigureAwait(false);
+    }
 
-        // A transaction is pending until its block is stored, and a further block waits for that one.
-        JsonElement pool = await _anvil.AskAsync("txpool_status", []).ConfigureAwait(false);
-        if (!pool.GetProperty("pending").ValueEquals("0x0"))
+    /// <summary>Keeps the chain as it is now. The blocks pause meanwhile.</summary>
+    internal async Task KeepAsync(CancellationToken cancellationToken)
+    {
+        await _mining.WaitAsync(cancellationToken).ConfigureAwait(false);
+        bool pauses = _interval > TimeSpan.Zero;
+        try
         {
-            await MineAsync().ConfigureAwait(false);
+            if (pauses)
+            {
+                await SetMiningAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+                await FinishBlockAsync(cancellationToken).ConfigureAwait(false);
+            }
+
+            await DurableFile.WriteAsync(_state, stream => _anvil.CopyStateAsync(stream, cancellationToken))
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            // An anvil that has ended makes no blocks either way.
+            await (pauses ? SetMiningAsync(_interval, CancellationToken.None) : Task.CompletedTask)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _mining.Release();
         }
     }
 
-    /// <summary>Keeps the chain as it is now.</summary>
-    internal Task KeepAsync(CancellationToken cancellationToken) => DurableFile.WriteAsync(_state, stream => _anvil.CopyStateAsync(stream, cancellationToken));
+    private async Task SetMiningAsync(TimeSpan interval, CancellationToken cancellationToken)
+    {
+        await AskAsync("evm_setAutomine", [false], cancellationToken).ConfigureAwait(false);
+        await AskAsync("evm_setIntervalMining", [(long)interval.TotalSeconds], cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Anvil that saves its chain during a block saves that block's state without its events.</summary>
+    private async Task FinishBlockAsync(CancellationToken cancellationToken)
+    {
+        // A transaction is pending until its block is stored, and a further block waits for that one.
+        JsonElement pool = await _anvil.AskAsync("txpool_status", [], cancellationToken).ConfigureAwait(false);
+        if (!pool.GetProperty("pending").ValueEquals("0x0"))
+        {
+            await MineAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
 
     /// <summary>The anvil of a program that was killed still writes its chain when the next program starts. Who did not wait would go on with an older one, without the newest checkpoints.</summary>
     private static async Task WaitUntilFreeAsync(string folder, CancellationToken cancellationToken)
@@ -326,7 +372,7 @@ public sealed class LocalL1 : IAsyncDisposable
                 await KeepAsync(_stopped.Token).ConfigureAwait(false);
                 timer.Period = TimeSpan.FromTicks(Math.Max(SaveInterval.Ticks, SavingShare * TimeProvider.System.GetElapsedTime(begin).Ticks));
             }
-            catch (Exception exception) when (exception is StorageException or InvalidDataException or HttpRequestException || (exception is TaskCanceledException && !_stopped.IsCancellationRequested))
+            catch (Exception exception) when (exception is StorageException or InvalidDataException or HttpRequestException or L1Exception || (exception is TaskCanceledException && !_stopped.IsCancellationRequested))
             {
                 // The one before stays.
             }
