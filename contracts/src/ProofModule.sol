@@ -250,11 +250,15 @@ contract ProofModule is Module, Challenges {
         uint256 proven = (_tips >> 120) & FIELD_MASK;
         _checkPending(to, _tips);
         bytes32[] memory hashes = new bytes32[](to - proven + 1);
-        for (uint256 number = proven; number <= to; ++number) {
-            uint256 place = number - proven;
-            hashes[place] = _kept(number);
-            if (hashes[place] != 0 && place != 0 && hashes[place - 1] == 0) {
-                hashes[place - 1] = _ring[(number - 1) & (_ringSize - 1)];
+        // Numbers have 40 bits, and a quiet chain has hundreds of them in one proof.
+        unchecked {
+            for (uint256 place; place < hashes.length; ++place) {
+                bytes32 kept = _kept(proven + place);
+                if (kept == 0) continue;
+                hashes[place] = kept;
+                if (place != 0 && hashes[place - 1] == 0) {
+                    hashes[place - 1] = _ring[(proven + place - 1) & (_ringSize - 1)];
+                }
             }
         }
 

@@ -75,13 +75,13 @@ contract ValidatorModule is Module, Stakes, Authority {
         _change(validator, true);
     }
 
-    /// Begins the exit of an active validator. At the floor of a running chain it only gives notice, and a second call
+    /// Begins the exit of an active validator. From genesis on, at the floor it only gives notice, and a second call
     /// begins the exit after the governance delay. A notice lapses after as long again, so none is kept in reserve.
     function requestExit(address validator) external onlyThroughRollup {
         Validator storage v = _validators[validator];
         if (msg.sender != v.withdrawer) revert NotWithdrawer(msg.sender, v.withdrawer);
         if (v.status != Status.Active) revert NotActive(validator);
-        if (_isAtFloor() && _tips != NOT_STARTED && _tips < CLOSED) {
+        if (_isAtFloor() && block.timestamp >= _genesisTime && _tips < CLOSED) {
             if (block.timestamp < v.noticeEnd) revert ExitNotDue(validator, v.noticeEnd);
             if (v.noticeEnd == 0 || block.timestamp > v.noticeEnd + _governanceDelay) {
                 v.noticeEnd = uint40(block.timestamp + _governanceDelay);

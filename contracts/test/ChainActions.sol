@@ -351,7 +351,7 @@ abstract contract ChainActions is Consensus {
             _hasCall[_called] = false;
         }
 
-        (_called, _hasStarted) = (0, true);
+        _called = 0;
         _pending = p.number;
         _chain[_pending] = Posted(uint32(id), blobs, false);
     }

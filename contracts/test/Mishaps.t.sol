@@ -99,6 +99,13 @@ contract Mishaps is Rig {
         _check(ValidatorModule(_rollup).activeCount() == 1, "the notice began no exit");
     }
 
+    /// The first committee is drawn already, so it would start the chain with what is left.
+    function testWithdrawerKeepsToTheFloorBeforeTheFirstCheckpoint() external {
+        _start(1, 1);
+        _exitAll();
+        _check(ValidatorModule(_rollup).activeCount() == 2, "an exit went below the floor without notice");
+    }
+
     function testWithdrawerWithOneSeatIsNoQuorum() external {
         _start(1, 1);
         ValidatorModule(_rollup).limitSeats(1);

@@ -37,8 +37,7 @@ abstract contract ValidatorActions is Deployment {
     /// Bitmap of the validators that sign nothing now.
     uint256 internal _offline;
     uint256 internal _epochsSetUp;
-    /// Whether the chain has ever had a checkpoint, and whether it has ended.
-    bool internal _hasStarted;
+    /// Whether the chain has ended.
     bool internal _isClosed;
     /// The floor, or what exits after a notice have left.
     uint256 private _fewestActive;
@@ -125,7 +124,7 @@ abstract contract ValidatorActions is Deployment {
         uint256 before = _activeCount();
         if (!_tryAs(sender, _rollup, 0, abi.encodeCall(ValidatorModule.requestExit, (validator.account)))) return;
         _check(sender != STRANGER, "a stranger began a validator's exit");
-        bool needsNotice = before <= FLOOR && _hasStarted && !_isClosed;
+        bool needsNotice = before <= FLOOR && !_isClosed;
         if (_activeCount() == before) {
             _check(needsNotice, "an exit had to wait that harms no chain");
             validator.noticeAt = block.timestamp;

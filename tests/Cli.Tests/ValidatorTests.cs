@@ -78,8 +78,10 @@ public sealed class ValidatorTests : IDisposable
         await CallRollAsync(l1, address, last[1], where);
         Assert.Equal("exiting", Status(await CloudProcess.JsonAsync(Payer, ["validator", "exit", last[1], .. where])));
         await CloudProcess.RefusedAsync("stop the chain", "--force", Payer, ["validator", "exit", last[0], .. where]);
+
+        // At the floor it only gives notice, also before the first checkpoint.
         Assert.Equal(
-            "exiting",
+            "active",
             Status(await CloudProcess.JsonAsync(Payer, ["validator", "exit", last[0], "--force", .. where])));
         await CloudProcess.RefusedAsync("cannot be withdrawn", "cloud validator exit", Stranger, ["validator", "withdraw", validator, .. where]);
 

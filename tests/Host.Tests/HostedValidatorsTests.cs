@@ -58,6 +58,10 @@ public sealed class HostedValidatorsTests : IAsyncLifetime
         (_rollup, _validators) = (deployment.Genesis.Rollup, [.. deployment.Genesis.Validators]);
         _hosted = Open(Registry());
         Assert.IsType<ValidatorOutcome.Done>(Of(await _hosted.RegisterAsync(Registration, Cancel)));
+
+        // Once that validator is active, the set is one above its floor.
+        await SkipAsync(86_400);
+        Assert.IsType<SenderOutcome.Mined>(await new RollupDeployer(Sender()).SetUpEpochAsync(_rollup, Cancel));
         await _l1.AskAsync("evm_setAutomine", [false], Cancel);
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Cloud.Deployment.Folders;
+using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
@@ -55,6 +56,13 @@ internal sealed class DrillL1(AnvilProcess anvil, CancellationToken token) : IAs
     {
         await anvil.AskAsync("evm_setNextBlockTimestamp", [time.ToUnixTimeSeconds()], token);
         await anvil.AskAsync("evm_mine", [], token);
+    }
+
+    /// <summary>Makes a block so many seconds after the newest.</summary>
+    internal async Task SkipAsync(int seconds)
+    {
+        L1Block? head = await anvil.Client.GetBlockAsync(BlockTag.Latest, token);
+        await SkipToAsync(DateTimeOffset.FromUnixTimeSeconds((long)head!.Timestamp + seconds));
     }
 
     /// <summary>Makes a block of the real time, and no more until <see cref="RunAsync"/>.</summary>

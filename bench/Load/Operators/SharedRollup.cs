@@ -18,6 +18,9 @@ internal sealed class SharedRollup : IAsyncDisposable
     internal static readonly UInt256 KeyFunds = 10_000_000_000_000_000_000UL;
 
     private const int EpochSlots = 4;
+
+    // It passes in the half hour by which L1 begins in the past.
+    private const int GovernanceSeconds = 1_320;
     private const string Password = "watchtower";
 
     /// <summary>Members send no evidence and make no calls, or they would race the watchtower.</summary>
@@ -76,17 +79,26 @@ internal sealed class SharedRollup : IAsyncDisposable
                 "deploy", "--committee", "4", "--min-committee", "3", "--open-registration",
                 "--l1-block", "2s", "--slot", "12s", "--chunk", "2s",
                 "--epoch-slots", $"{EpochSlots}", "--max-backlog", "144s",
+                "--withdrawal-delay", "10s", "--governance-delay", $"{GovernanceSeconds}s",
                 "--ingest", ingest == IngestMode.Certified ? "certified" : "leader",
                 .. users.SelectMany(static user => (string[])["--fund", $"{user.Address}"]),
             ]));
         Deployment = RollupDeployment.Load(Founder.Folder)!;
         Timetable = ConsensusTimetable.Create(Deployment.Genesis.Timing).OrThrow();
-        foreach (IL1Signer validator in Founder.Keys.Signers.Skip(1))
-        {
-            await CloudAsync(Founder, ["validator", "exit", $"{validator.Address}", "--force"]);
-        }
 
+        // The first exit reaches the floor. The other two give notice, and are repeated when that has run.
+        await ExitAsync(Founder.Keys.Signers.Skip(1));
+        await L1.SkipAsync(GovernanceSeconds);
+        await ExitAsync(Founder.Keys.Signers.Skip(2));
         _claims.Say($"{Founder} has deployed the rollup {Deployment.Genesis.Rollup}");
+
+        async Task ExitAsync(IEnumerable<IL1Signer> validators)
+        {
+            foreach (IL1Signer validator in validators)
+            {
+                await CloudAsync(Founder, ["validator", "exit", $"{validator.Address}", "--force"]);
+            }
+        }
     }
 
     /// <summary>Lets the others join, and starts all nodes. Each pair of members has one link.</summary>

@@ -68,17 +68,17 @@ public sealed class CommitteeContractTests(Anvil anvil)
     [Fact]
     public async Task With_too_few_validators_there_is_no_committee_but_exits_go_on()
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil);
+        TestRollup rollup = await TestRollup.StartAsync(anvil, change: p => p with { MinCommittee = 4 });
         foreach (byte[] key in rollup.ValidatorKeys)
         {
-            await rollup.SendAsync(RollupAbi.RequestExit(Anvil.AddressOf(key)));
+            await ExitAtFloorAsync(rollup, key);
         }
 
-        L1Receipt receipt = await rollup.SetUpAtAsync(4);
+        ulong next = (await rollup.NumberAsync("currentEpoch")).U0 + 1;
+        L1Receipt receipt = await rollup.SetUpAtAsync(next * 4);
         Assert.Empty(receipt.Logs.Select(RollupEvent.Read).OfType<RollupEvent.CommitteeDrawn>());
         Assert.Equal(default, await rollup.NumberAsync("validatorCount"));
-        Assert.Equal(default, await rollup.NumberAsync("committees", 3));
-        await rollup.ProposeInAsync(5);
+        Assert.Equal(default, await rollup.NumberAsync("committees", next));
     }
 
     [Fact]
@@ -101,18 +101,21 @@ public sealed class CommitteeContractTests(Anvil anvil)
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 5, change: p => p with { MinCommittee = 3 });
         List<int> sizes = [];
-        for (ulong epoch = 1; epoch <= 3; epoch++)
+        for (ulong epoch = 1; epoch <= 2; epoch++)
         {
             await rollup.SendAsync(RollupAbi.RequestExit(Anvil.AddressOf(rollup.ValidatorKeys[(int)epoch])));
             sizes.Add(Drawn(await rollup.SetUpAtAsync(epoch * 4)).Sum(committee => committee.Members.Length));
         }
 
-        Assert.Equal([4, 3, 0], sizes);
+        Assert.Equal([4, 3], sizes);
+        await ExitAtFloorAsync(rollup, rollup.ValidatorKeys[3]);
+        ulong next = (await rollup.NumberAsync("currentEpoch")).U0 + 1;
+        Assert.Empty(Drawn(await rollup.SetUpAtAsync(next * 4)));
         await rollup.RegisterAsync(TestRollup.Key("late"));
-        Assert.Equal([3, 3], Drawn(await rollup.SetUpAtAsync(16)).Select(committee => committee.Members.Length));
+        Assert.Equal([3, 3, 3], Drawn(await rollup.SetUpAtAsync((next + 1) * 4)).Select(one => one.Members.Length));
 
         // The smaller committee's checkpoint is posted, and proven with its quorum.
-        await rollup.ProposeInAsync(16);
+        await rollup.ProposeInAsync((next + 1) * 4);
         await rollup.SendAsync(rollup.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1)));
     }
 
