@@ -88,6 +88,7 @@ internal sealed partial class NodeSync(
 
             // Until the sync ends, the validators build nothing, and stand in for no slot.
             List<LockCertificate> archived = await ReadArchivedAsync(stoppingToken).ConfigureAwait(false);
+            LockCertificate[] promised = [.. archived, .. replica.View.Locks];
             _ = await RecallInboxAsync(l1.View).ConfigureAwait(false);
             WatcherView seen = l1.View;
             string[] setAside = [.. repair.Replaced.Select(static replaced => replaced.Folder)];
@@ -103,6 +104,7 @@ internal sealed partial class NodeSync(
                     LogUnreadable,
                     stoppingToken)
                 .ConfigureAwait(false);
+            broken += await ReportMissingAsync(promised, stoppingToken).ConfigureAwait(false);
             if (broken > 0)
             {
                 LogBroken(broken);
@@ -146,6 +148,28 @@ internal sealed partial class NodeSync(
         }
 
         return locks;
+    }
+
+    /// <summary>Reports the locks whose blocks have not come back, such as those that L1 has ruled out.</summary>
+    /// <remarks>After a lost disk, only their blobs still say what was promised.</remarks>
+    /// <returns>How many promises were broken.</returns>
+    private async Task<int> ReportMissingAsync(LockCertificate[] locks, CancellationToken token)
+    {
+        int broken = 0;
+        foreach (LockCertificate locked in locks)
+        {
+            CheckpointHeader header = locked.Checkpoint;
+            if (locked.Data?.Blobs is { } blobs
+                && replica.View.FindHeader(header.FirstBlock + header.Chunks - 1)?.ComputeHash() != header.BlockHash)
+            {
+                foreach (ChunkProposal chunk in await l1.ReadLockedAsync(blobs, token).ConfigureAwait(false) ?? [])
+                {
+                    broken += await replica.ReportLockedAsync(chunk.Header).ConfigureAwait(false);
+                }
+            }
+        }
+
+        return broken;
     }
 
     /// <summary>The replica learns the inbox from L1's next block, which an outage can hold back for long.</summary>

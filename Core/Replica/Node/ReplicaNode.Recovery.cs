@@ -95,6 +95,9 @@ public sealed partial class ReplicaNode
         return broken;
     }
 
+    /// <inheritdoc cref="LostPromises.ReportLockedAsync"/>
+    internal Task<int> ReportLockedAsync(ChunkHeader chunk) => _promises.ReportLockedAsync(chunk);
+
     /// <summary>Reports the lost promises and the drops from before a snapshot, once its blocks are back.</summary>
     /// <param name="setAside">Former folders of this replica, each with the first block that is judged already.</param>
     /// <param name="unreadable">Told a folder and the number of its blocks that are too damaged to judge.</param>

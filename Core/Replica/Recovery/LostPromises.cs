@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
@@ -91,6 +92,22 @@ internal sealed class LostPromises(
             .Where(drop => view.Value.CanSearchSince(drop.At))
             .Reverse().DistinctBy(static drop => drop.Transaction).Reverse()
             .Select(static drop => KeyValuePair.Create(drop.Transaction, drop.Reason))]);
+        return broken;
+    }
+
+    /// <summary>Reports a locked chunk that the chain lacks, unless that is done. Not called in a turn.</summary>
+    /// <remarks>Its transactions do not return to the mempool, because their conditions are unknown.</remarks>
+    /// <returns>How many promises were broken.</returns>
+    internal async Task<int> ReportLockedAsync(ChunkHeader chunk)
+    {
+        int broken = 0;
+        foreach (Hash256[] some in chunk.Transactions.Chunk(TurnSize))
+        {
+            broken += await turns.AskAsync(now => some.Count(
+                hash => !histories.Find(in hash).ToSteps().Any(static step => step.Broken is not null)
+                    && Report(new(hash, PromisedBlock.Of(chunk.Block), default, default), now)));
+        }
+
         return broken;
     }
 
