@@ -3,11 +3,11 @@ using System.Collections.Immutable;
 namespace Cloud.Tenants;
 
 /// <summary>How far a webhook has come in the queue.</summary>
-/// <param name="Position">Number of the last event that is delivered, given up or not wanted.</param>
+/// <param name="Position">Number of the last event that is delivered, not wanted, or covered by a reset.</param>
 /// <param name="Generation">Counts how often it was enabled again. A report from before that is ignored.</param>
 /// <param name="Delivered">Events that the receiver accepted.</param>
 /// <param name="Failed">Events that it did not accept in any attempt.</param>
-/// <param name="Streak">How many of the last events failed.</param>
+/// <param name="Streak">How many of the last events failed. After one, <c>reset</c> takes its place.</param>
 /// <param name="Disabled">Why nothing is posted; null while it works.</param>
 /// <param name="LastFailure">What the last failed attempt met with.</param>
 /// <param name="Deliveries">The last deliveries, newest first.</param>
@@ -30,7 +30,7 @@ internal sealed record WebhookProgress(
     /// <summary>A new webhook, which gets the events after a number.</summary>
     public static WebhookProgress From(long position) => new(position, 0, 0, 0, 0, null, null, []);
 
-    /// <summary>After an attempt. The position moves once the event is delivered or given up.</summary>
+    /// <summary>After an attempt. The position moves only by a delivery, so that no gap is silent.</summary>
     /// <param name="number">The event's number.</param>
     /// <param name="attempt">The attempt.</param>
     /// <param name="maxAttempts">Attempts for one event.</param>
@@ -53,10 +53,11 @@ internal sealed record WebhookProgress(
             return next;
         }
 
+        // The reset is always tried, or one event that the receiver never takes would stop the webhook for good.
         string? disabled = attempt.Status == Gone ? "the receiver answered 410 Gone"
-            : Streak + 1 < maxFailures ? null
+            : Streak + 1 < Math.Max(2, maxFailures) ? null
             : FormattableString.Invariant($"{Streak + 1} events in a row could not be delivered");
-        return next with { Position = number, Failed = Failed + 1, Streak = Streak + 1, Disabled = disabled };
+        return next with { Failed = Failed + 1, Streak = Streak + 1, Disabled = disabled };
     }
 }
 

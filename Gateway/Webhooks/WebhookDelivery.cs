@@ -66,6 +66,11 @@ internal sealed partial class WebhookDelivery(StoredWebhook hook, WebhookProgres
                 {
                     await DeliverAsync(queued, token);
                 }
+
+                if (_progress.Streak > 0)
+                {
+                    break;
+                }
             }
         }
         catch (TenantStoreException exception)
@@ -78,7 +83,7 @@ internal sealed partial class WebhookDelivery(StoredWebhook hook, WebhookProgres
         await (_progress.Disabled is null ? Task.CompletedTask : DutyLoop.IdleAsync(token));
     }
 
-    /// <summary>The events from its position on, or <c>reset</c> in the place of those that are gone.</summary>
+    /// <summary>The events from its position on, or <c>reset</c> in the place of those gone or given up.</summary>
     private async Task<ImmutableArray<QueuedEvent>> NextAsync(CancellationToken token)
     {
         long next = _progress.Position + 1;
@@ -87,12 +92,14 @@ internal sealed partial class WebhookDelivery(StoredWebhook hook, WebhookProgres
         ImmutableArray<QueuedEvent> events = page is null
             ? queue.Open
             : (await shared.Store.ReadAsync(EventPage.PartOf(page.Index), token)).As<EventPage>().Events;
-        if (events.Any(queued => queued.Number == next))
+        bool isKept = events.Any(queued => queued.Number == next);
+        if (isKept && _progress.Streak == 0)
         {
             return events;
         }
 
-        long lost = page is null ? (events is [var first, ..] ? first.Number - 1 : queue.Last)
+        long lost = isKept ? next
+            : page is null ? (events is [var first, ..] ? first.Number - 1 : queue.Last)
             : page.First > next ? page.First - 1
             : page.Last;
         string id = queue.Lease.IdOf(lost);
@@ -125,7 +132,8 @@ internal sealed partial class WebhookDelivery(StoredWebhook hook, WebhookProgres
         }
 
         WebhookOptions options = shared.Options;
-        for (int attempt = 1; _progress.Position < queued.Number; attempt++)
+        long failed = _progress.Failed;
+        for (int attempt = 1; _progress.Position < queued.Number && _progress.Failed == failed; attempt++)
         {
             if (attempt > 1)
             {

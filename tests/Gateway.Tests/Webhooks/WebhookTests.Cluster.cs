@@ -81,11 +81,12 @@ public sealed partial class WebhookTests
         Volatile.Write(ref isUp, true);
         await using Hook after = Hook.Start(NewLog(), receiver.Address, store: moved);
         await after.EnableAsync();
-        await UntilAsync(() => after.State.Delivered == 29);
+        await UntilAsync(() => after.State.Delivered == 30);
 
         string prefix = receiver.Messages.First().Id.Split('-')[0];
-        Assert.Equal(Enumerable.Range(1, 30), receiver.Messages.Select(SlotOf));
-        Assert.Equal(Enumerable.Range(1, 30).Select(n => $"{prefix}-{n}"), receiver.Messages.Select(one => one.Id));
+        int[] posted = [1, .. Enumerable.Range(1, 30)];
+        Assert.Equal(posted, receiver.Messages.Select(SlotOf));
+        Assert.Equal(posted.Select(n => $"{prefix}-{n}"), receiver.Messages.Select(one => one.Id));
         Assert.Equal((0, 0), (after.Queue.Open.Length, after.Queue.Pages.Length));
         Assert.Equal(WebhookProgress.MaxDeliveries, after.Queue.Hooks.Values.Single().Deliveries.Length);
     }

@@ -84,9 +84,27 @@ public sealed partial class WebhookTests
         Assert.Equal(2 * Hook.Attempts, receiver.Messages.Count);
         Volatile.Write(ref isUp, true);
         await hook.EnableAsync();
-        await UntilAsync(() => hook.State.Delivered == 1);
-        Assert.Equal(3, receiver.Messages.Last().Body.GetProperty("data").GetProperty("number").GetInt32());
+        await UntilAsync(() => hook.State.Delivered == 3);
+        Assert.Equal(
+            [1, 2, 3],
+            receiver.Messages.TakeLast(3).Select(one => one.Body.GetProperty("data").GetProperty("number").GetInt32()));
         Assert.Null(hook.State.Disabled);
+    }
+
+    [Fact]
+    public async Task A_receiver_gets_a_reset_in_the_place_of_an_event_that_it_has_never_taken()
+    {
+        await using Receiver receiver = await Receiver.StartAsync(number => number < Hook.Attempts ? 400 : 200);
+        EventLog log = NewLog();
+        await using Hook hook = Hook.Start(log, receiver.Address);
+        log.Add(EventNames.Tip, new { number = 1 });
+        log.Add(EventNames.Tip, new { number = 2 });
+
+        await UntilAsync(() => hook.State.Delivered == 2);
+
+        Assert.Equal(
+            [EventNames.Reset, EventNames.Tip],
+            receiver.Messages.Skip(Hook.Attempts).Select(static one => one.Body.GetProperty("event").GetString()));
     }
 
     [Fact]
@@ -99,7 +117,7 @@ public sealed partial class WebhookTests
         await using Hook first = Hook.Start(log, gone.Address);
         await using Hook second = Hook.Start(log, redirecting.Address);
         log.Add(EventNames.Tip, new { number = 1 });
-        await UntilAsync(() => first.State.Disabled is not null && second.State.Failed == 1);
+        await UntilAsync(() => first.State.Disabled is not null && second.State.Failed > 0);
         Assert.Contains("410", first.State.Disabled, StringComparison.Ordinal);
         Assert.Single(gone.Messages);
         Assert.Empty(target.Messages);
@@ -114,7 +132,7 @@ public sealed partial class WebhookTests
         await using Hook hook = Hook.Start(log, receiver.Address, allowPrivate: false);
         await using Hook named = Hook.Start(log, new UriBuilder(receiver.Address) { Host = "localhost" }.Uri, allowPrivate: false);
         log.Add(EventNames.Tip, new { number = 1 });
-        await UntilAsync(() => hook.State.Failed == 1 && named.State.Failed == 1);
+        await UntilAsync(() => hook.State.Failed > 0 && named.State.Failed > 0);
         Assert.Empty(receiver.Messages);
         Assert.Contains("no public address", hook.State.LastFailure, StringComparison.Ordinal);
         Assert.Contains("no public address", named.State.LastFailure, StringComparison.Ordinal);
