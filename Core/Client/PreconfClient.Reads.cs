@@ -98,10 +98,13 @@ public sealed partial class PreconfClient
         }
 
         BlockHeader header = chunk.Header.Block;
-        double age = await anchor.Contract.ReadAgeAsync(header.Timestamp, committee.Epoch);
-        return age <= _options.MaxAge.TotalSeconds ? header : throw new VerificationException(
+        (double age, double slot) = await anchor.Contract.ReadAgeAsync(header.Timestamp, committee.Epoch);
+
+        // A quiet slot has one block, whose timestamp can be a slot old when it is built.
+        double maxAge = _options.MaxAge?.TotalSeconds ?? Math.Max(60, 3 * slot);
+        return age <= maxAge ? header : throw new VerificationException(
             $"The gateway's newest signed block, {header.Number}, is {age} s old, and MaxAge is "
-            + $"{_options.MaxAge.TotalSeconds} s. The chain may be idle or stalled, or the gateway may hide blocks.");
+            + $"{maxAge} s. The chain may be idle or stalled, or the gateway may hide blocks.");
     }
 
     private sealed record SignedBlock(Committee Committee, ChunkProposal Chunk, ChunkCertificate Certificate);

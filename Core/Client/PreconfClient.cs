@@ -241,7 +241,7 @@ public sealed partial class PreconfClient
             throw new VerificationException($"The gateway's proof that {hash} is {name} does not hold: {fault}.");
         }
 
-        return new(hash, status, receipt.Succeeded, verdict.Sender?.ToString(),
+        return new(hash, status, verdict.Succeeded == true, verdict.Sender?.ToString(),
         [
             .. receipt.Logs.Select(log => new FilterLog
             {

@@ -27,7 +27,8 @@ public sealed record PreconfOptions(Uri Gateway)
     public string? Rollup { get; init; }
 
     /// <summary>How much older than L1's newest block the block of a verified read may be.</summary>
-    public TimeSpan MaxAge { get; init; } = TimeSpan.FromSeconds(60);
+    /// <remarks>Null for three slots, and at least a minute.</remarks>
+    public TimeSpan? MaxAge { get; init; }
 
     /// <summary>For the Status API; null for a shared one.</summary>
     public HttpClient? Http { get; init; }

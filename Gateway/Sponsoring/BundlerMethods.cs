@@ -4,6 +4,7 @@ using Cloud.Execution.Blocks;
 using Cloud.Execution.Processing;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
+using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
@@ -19,16 +20,9 @@ internal sealed class BundlerMethods(ChainReader chain, CallGate gate, Sponsor s
     /// <summary>How far back an operation is searched.</summary>
     private const ulong SearchedBlocks = 2_000;
 
-    /// <summary>0.8 and 0.7, which encode an operation alike.</summary>
-    private static readonly ImmutableArray<Address> EntryPoints =
-    [
-        Address.Parse("0x4337084D9E255Ff0702461CF8895CE9E3b5Ff108"),
-        Address.Parse("0x0000000071727De22E5E9d8BAf0edAc6f37da032"),
-    ];
-
     private readonly CallScenes _scenes = new(chain);
 
-    private IEnumerable<Address> Deployed => EntryPoints.Where(address =>
+    private IEnumerable<Address> Deployed => UserOperations.EntryPoints.Where(address =>
         chain.View.FindState(NodeTag.Latest) is { } state && state.TryGetAccount(address, out var account)
         && account.CodeHash != Keccak256.OfEmpty);
 
@@ -182,7 +176,7 @@ internal sealed class BundlerMethods(ChainReader chain, CallGate gate, Sponsor s
         ReplicaView view = chain.View;
         ulong newest = view.NumberOf(NodeTag.Pending);
         ulong from = Math.Max(view.Oldest, newest - Math.Min(newest, SearchedBlocks));
-        LogFilter filter = new(EntryPoints, [[OperationEvent.Topic], [hash]]);
+        LogFilter filter = new(UserOperations.EntryPoints, [[UserOperations.Topic], [hash]]);
         if (view.FindLogs(filter, from, newest, 1, call.Cancellation) is LogSearch.Found { Logs: [var log] }
             && view.FindTransaction(log.TransactionHash) is { } mined)
         {

@@ -19,9 +19,6 @@ internal sealed record OperationEvent(Address Sender, UInt256 Nonce, bool Succee
     private static readonly Hash256 RevertReason =
         Keccak256.Hash("UserOperationRevertReason(bytes32,address,uint256,bytes)"u8);
 
-    public static Hash256 Topic { get; } =
-        Keccak256.Hash("UserOperationEvent(bytes32,address,address,uint256,bool,uint256,uint256)"u8);
-
     /// <summary>The output of a call that has reverted.</summary>
     public Bytes Reason { get; private init; }
 
@@ -36,7 +33,8 @@ internal sealed record OperationEvent(Address Sender, UInt256 Nonce, bool Succee
         foreach ((int index, Log log) in logs.Index().Where(one => one.Item.Address == entryPoint))
         {
             AbiReader data = new(log.Data.Span);
-            if (log.Topics is [var topic, var named, var sender, _] && topic == Topic && named == (hash ?? named))
+            if (log.Topics is [var topic, var named, var sender, _]
+                && topic == UserOperations.Topic && named == (hash ?? named))
             {
                 Address account = new AbiReader(sender.ToArray()).Address();
                 found = new(account, data.UInt256(), data.Boolean(), data.UInt256(), data.UInt256())
@@ -46,7 +44,7 @@ internal sealed record OperationEvent(Address Sender, UInt256 Nonce, bool Succee
                 };
             }
 
-            if (log.Topics[0] == Topic || log.Topics[0] == Begin)
+            if (log.Topics[0] == UserOperations.Topic || log.Topics[0] == Begin)
             {
                 (from, reason) = (index + 1, default);
             }

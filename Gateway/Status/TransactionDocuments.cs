@@ -3,6 +3,7 @@ using Cloud.Execution.Evm;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Batches;
+using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -298,7 +299,7 @@ internal sealed class TransactionDocuments(
         BlockView block = found.Block;
         ulong before = found.Index == 0 ? 0 : block.Receipts[found.Index - 1].CumulativeGasUsed;
         return new ReceiptDocument(
-            found.Receipt.Succeeded ? "success" : "reverted",
+            UserOperations.HaveSucceeded(found.Receipt, found.Transaction) ? "success" : "reverted",
             found.Receipt.CumulativeGasUsed - before,
             BlockJson.EffectivePrice(found.Transaction, block.Header.BaseFeePerGas),
             found.Transaction.To is null && found.Receipt.Succeeded && found.Transaction.TryGetSender(out Address sender)

@@ -51,12 +51,14 @@ public sealed class ProofOnL1(IRollupViews l1)
     /// <summary>The age of a block by L1's clock, in seconds. A retired committee can sign any time.</summary>
     /// <param name="timestamp">The time that the block names.</param>
     /// <param name="epoch">The epoch of the committee that has signed it.</param>
-    public async Task<double> ReadAgeAsync(ulong timestamp, ulong epoch)
+    /// <returns>The age, and the seconds of a slot.</returns>
+    public async Task<(double Age, double Slot)> ReadAgeAsync(ulong timestamp, ulong epoch)
     {
-        double length = (double)(await CallAsync("epochSlots()").ConfigureAwait(false))[0]
-            * (await CallAsync("slotDuration()").ConfigureAwait(false))[0];
+        double slot = (await CallAsync("slotDuration()").ConfigureAwait(false))[0];
+        double length = slot * (await CallAsync("epochSlots()").ConfigureAwait(false))[0];
         double end = (await CallAsync("genesisTime()").ConfigureAwait(false))[0] + ((epoch + 1.0) * length);
-        return (await l1.FindBlockAsync(isFinal: false).ConfigureAwait(false))!.Value.Time - Math.Min(timestamp, end);
+        ulong now = (await l1.FindBlockAsync(isFinal: false).ConfigureAwait(false))!.Value.Time;
+        return (now - Math.Min(timestamp, end), slot);
     }
 
     private static Hash256 HashOf(string signature) => Keccak256.Hash(Encoding.ASCII.GetBytes(signature));

@@ -29,6 +29,6 @@ public sealed record ProofVerdict(ImmutableArray<RungVerdict> Rungs, Hash256? Co
     /// <summary>The transaction's receipt; null unless the proof is valid and has it.</summary>
     public Receipt? Receipt { get; init; }
 
-    /// <summary>Whether the transaction ran to its end; null without a receipt.</summary>
-    public bool? Succeeded => Receipt?.Succeeded;
+    /// <summary>Whether the transaction or its user operation ran to the end; null without a receipt.</summary>
+    public bool? Succeeded => Receipt is null ? null : UserOperations.HaveSucceeded(Receipt, Transaction);
 }

@@ -273,7 +273,7 @@ public sealed class ProofVerifier
                 }
 
                 Receipt = receipt;
-                outcome = receipt!.Succeeded ? ", where it succeeded" : ", where it failed";
+                outcome = UserOperations.HaveSucceeded(receipt!, null) ? ", where it succeeded" : ", where it failed";
             }
 
             _chunk = header;

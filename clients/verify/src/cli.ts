@@ -1,13 +1,15 @@
 #!/usr/bin/env node
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { isVetoed } from './l1.js';
 import { verify, verifyOnL1, type Trust } from './verify.js';
 
 const usage = `Usage: preconf-verify PROOF.json [--l1 URL] [--chain ID] [--rollup ADDRESS] [--committee COMMITMENT] [--slots-per-epoch N] [--allow-revert] [--json]
 
 Checks a proof against L1 (--l1, or the variable PRECONF_L1), or offline against --committee, and names the highest status
 that it has checked. Exit code 0: valid; 1: a check fails, or nothing could be checked; 2: no proof, bad arguments, or L1
-does not answer; 3: valid, but the transaction has reverted, which --allow-revert makes 0.`;
+does not answer; 3: valid, but the transaction has reverted, which --allow-revert makes 0; 4: valid, but a veto on L1 can
+take the transaction back.`;
 
 try {
   const { values, positionals } = parseArgs({
@@ -27,6 +29,10 @@ try {
   // The node takes a list of endpoints in this variable.
   const [l1 = ''] = (values.l1 ?? process.env['PRECONF_L1'] ?? '').trim().split(',');
   const verdict = l1 === '' ? verify(document, trust) : await verifyOnL1(document, l1, trust);
+  const isUnderVeto = l1 !== '' && verdict.isValid && verdict.proven !== 'finalized' && await isVetoed(l1, verdict.rollup);
+  if (isUnderVeto) {
+    console.error('warning: a prover has vetoed a proof, which can take back all that is not finalized');
+  }
   if (values.json === true) {
     console.log(JSON.stringify(verdict, null, 2));
   } else {
@@ -60,7 +66,7 @@ try {
     console.log(verdict.isValid ? `valid: ${verdict.proven}` : `not valid${why}`);
   }
   const hasReverted = verdict.succeeded === false && values['allow-revert'] !== true;
-  process.exitCode = !verdict.isValid ? 1 : hasReverted ? 3 : 0;
+  process.exitCode = !verdict.isValid ? 1 : hasReverted ? 3 : isUnderVeto ? 4 : 0;
 } catch (error) {
   console.error(`error: ${error instanceof Error ? error.message : String(error)}`);
   process.exitCode = 2;

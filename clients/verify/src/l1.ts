@@ -65,12 +65,12 @@ export async function readTime(url: string): Promise<bigint> {
   return BigInt((await new Contract(url, '').ask<Block>('eth_getBlockByNumber', 'latest', false)).timestamp);
 }
 
-/** When an epoch ends, in Unix seconds. */
-export async function readEpochEnd(url: string, rollup: string, epoch: number): Promise<bigint> {
+/** When an epoch ends, in Unix seconds, and the seconds of a slot. */
+export async function readEpoch(url: string, rollup: string, epoch: number): Promise<{ end: bigint; slot: bigint }> {
   const contract = new Contract(url, rollup);
   const [[genesis], [slots], [seconds]] = await Promise.all(
     [contract.call('genesisTime()'), contract.call('epochSlots()'), contract.call('slotDuration()')]);
-  return genesis + BigInt(epoch + 1) * slots * seconds;
+  return { end: genesis + BigInt(epoch + 1) * slots * seconds, slot: seconds };
 }
 
 /** Whether L1 is any other than a development chain. */

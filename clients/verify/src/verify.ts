@@ -3,6 +3,7 @@ import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { keccak_256 } from '@noble/hashes/sha3.js';
 import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from '@noble/hashes/utils.js';
 import { isPublic, readL1 } from './l1.js';
+import { isFailedBundle } from './operations.js';
 import { follow } from './trie-proof.js';
 import { bytes, decode, encodeList, fields, integer, number, type Item } from './rlp.js';
 
@@ -63,7 +64,7 @@ export interface Verdict {
   sender: string | null;
   /** Its receiver, which is null for a creation, its wei as a decimal, and its calldata; null as for `sender`. */
   call: { to: string | null; value: string; input: string } | null;
-  /** Whether the transaction ran to its end; null unless the proof is valid and has the receipt. */
+  /** Whether the transaction or its user operation ran to the end; null unless the proof is valid and has the receipt. */
   succeeded: boolean | null;
   /** Null as for `succeeded`. */
   logs: Log[] | null;
@@ -166,11 +167,12 @@ export function verify(document: unknown, trust: Trust = {}): Verdict {
   // A flashblock's certificate says nothing of the sealed block that has the receipt.
   const isLoose = given.at(-1)?.['status'] === 'attested' && given.at(-1)?.['header'] !== undefined;
   const receipt = isValid && !isLoose ? walk.receipt : null;
+  const call = isValid && walk.raw !== null ? callOf(walk.raw) : null;
   return {
     rungs, transaction, chainId, rollup, committee: committee?.commitment ?? null,
     sender: isValid && walk.raw !== null ? senderOf(walk.raw) : null,
-    call: isValid && walk.raw !== null ? callOf(walk.raw) : null,
-    succeeded: receipt?.succeeded ?? null, logs: receipt?.logs ?? null, isValid, proven,
+    call, succeeded: receipt && receipt.succeeded && !isFailedBundle(receipt.logs, call?.to),
+    logs: receipt?.logs ?? null, isValid, proven,
   };
 }
 
@@ -350,7 +352,7 @@ class Walk {
         throw new Fault('receipt-not-proven', "the receipt is not the one that the block's receipts root commits to");
       }
       this.receipt = receiptOf(receipt);
-      outcome = this.receipt.succeeded ? ', where it succeeded' : ', where it failed';
+      outcome = this.receipt.succeeded && !isFailedBundle(this.receipt.logs) ? ', where it succeeded' : ', where it failed';
     }
     this.#chunk = chunk;
     return `${chunk.producer} signed chunk ${chunk.index} of slot ${chunk.slot}, block ${chunk.block}, with the transaction at place ${place}${outcome}`;
@@ -597,14 +599,12 @@ function verifyBls(purpose: 'SIG' | 'POP', signature: Uint8Array, message: Uint8
 
 /** A deposit's receipt has two more fields. */
 function receiptOf(encoded: Uint8Array): { succeeded: boolean; logs: Log[] } {
-  const [status, , , logs] = fields(decode(encoded[0]! < 0x80 ? encoded.subarray(1) : encoded), 4, 5, 6);
-  return {
-    succeeded: number(status) === 1n,
-    logs: fields(logs).map((log) => {
-      const [emitter, topics, data] = fields(log, 3);
-      return { address: address(emitter), topics: fields(topics).map((one) => toHex(bytes(one, 32))), data: toHex(bytes(data)) };
-    }),
-  };
+  const [status, , , list] = fields(decode(encoded[0]! < 0x80 ? encoded.subarray(1) : encoded), 4, 5, 6);
+  const logs = fields(list).map((log) => {
+    const [emitter, topics, data] = fields(log, 3);
+    return { address: address(emitter), topics: fields(topics).map((one) => toHex(bytes(one, 32))), data: toHex(bytes(data)) };
+  });
+  return { succeeded: number(status) === 1n, logs };
 }
 
 /** Null for bytes that are no transaction, which a faulty producer can sign. */

@@ -1,12 +1,15 @@
 // Answers that were recorded from a chain, and lies about them. The client for .NET gets the same.
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { createPublicClient, http, type Address, type Hash } from 'viem';
+import { concat, createPublicClient, http, toEventSelector, toHex, type Address, type Hash } from 'viem';
+import { entryPoint07Address, entryPoint08Address } from 'viem/account-abstraction';
 import { preconfActions, verified, type Status } from '../src/client/index.js';
+import { isFailedBundle } from '../src/operations.js';
 import { verify } from '../src/verify.js';
 import { serve, type Call } from './serve.js';
 
@@ -73,4 +76,33 @@ test('the command exits with 3 for a transaction that has reverted, unless that 
   const { status, stdout } = run();
   assert.deepEqual([status, run('--allow-revert').status], [3, 0]);
   assert.match(stdout, /^REVERTED/m);
+});
+
+test('the command exits with 4 under a veto', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'unfinished-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const codeOf = async (proof: unknown, vector: Vector): Promise<unknown> => {
+    const file = join(folder, 'proof.json');
+    writeFileSync(file, JSON.stringify(proof));
+    const l1 = await serve(t, (_, call) =>
+      ({ id: call!.id, result: answerOf(vector, selectorOf(call!) ?? call!.method) }));
+    const command = ['--import', 'tsx', 'src/cli.ts', file, '--l1', l1, '--rollup', rollup];
+    return (await once(spawn(process.execPath, command, { cwd: new URL('..', import.meta.url) }), 'exit'))[0];
+  };
+  const attested = answers['transaction/proof?rung=attested'];
+  const [honest, vetoed] = [{ ask: 'attested' }, cases['a hidden veto']!];
+  assert.equal(await codeOf(attested, honest), 0);
+  assert.equal(await codeOf(attested, vetoed), 4);
+});
+
+test('a transaction counts as reverted if it is a bundle whose operations have all failed', () => {
+  const topics = [toEventSelector('UserOperationEvent(bytes32,address,address,uint256,bool,uint256,uint256)')];
+  const logOf = (emitter: string, success: bigint) =>
+    ({ address: emitter, topics, data: concat([7n, success, 1n, 1n].map((word) => toHex(word, { size: 32 }))) });
+  const [failed, done] = [logOf(entryPoint08Address, 0n), logOf(entryPoint08Address, 1n)];
+  assert.ok(isFailedBundle([failed], entryPoint08Address));
+  assert.ok(isFailedBundle([logOf(entryPoint07Address, 0n)]));
+  assert.ok(!isFailedBundle([failed, done], entryPoint08Address));
+  assert.ok(!isFailedBundle([failed], address));
+  assert.ok(!isFailedBundle([logOf(address, 0n)]));
 });

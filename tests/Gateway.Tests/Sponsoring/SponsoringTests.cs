@@ -99,6 +99,7 @@ public sealed class SponsoringTests : IAsyncLifetime
         Assert.Equal(hasUsedNonce, await SendAsync(urls[1], Operation(Shop, 1)));
         Assert.Equal("0x3", $"{await _chain.ResultAsync("eth_getTransactionCount", $"{sponsor}", "pending")}");
         Assert.Equal((true, false), (await SucceededAsync(copies[0]), await SucceededAsync(reverts)));
+        Assert.Equal(("success", "reverted"), (await StatusOfAsync(copies[0]), await StatusOfAsync(reverts)));
         AssertError(-32500, "failed after its simulation", await AskAsync(urls[1], Receipt, hasUsedNonce));
         JsonElement book = await ReadAsync(urls[0]);
         Assert.Equal(Funds - Wei(book, "balanceWei"), Wei(book.GetProperty("keys")[0], "spentWei"));
@@ -108,6 +109,14 @@ public sealed class SponsoringTests : IAsyncLifetime
 
         async Task<bool> SucceededAsync(string hash) =>
             (await AskAsync(urls[1], Receipt, hash)).GetProperty("result").GetProperty("success").GetBoolean();
+
+        async Task<string?> StatusOfAsync(string hash)
+        {
+            JsonElement receipt = (await AskAsync(urls[1], Receipt, hash)).GetProperty("result").GetProperty("receipt");
+            JsonElement status = await _http.GetFromJsonAsync<JsonElement>(
+                $"{urls[1]}/api/v1/transactions/{receipt.GetProperty("transactionHash")}", Token);
+            return status.GetProperty("receipt").GetProperty("status").GetString();
+        }
     }
 
     [Fact]

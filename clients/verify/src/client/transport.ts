@@ -1,7 +1,7 @@
 import {
   createTransport, hexToBytes, keccak256, numberToHex, pad, toHex, type EIP1193RequestFn, type Hex, type Transport,
 } from 'viem';
-import { readEpochEnd, readL1, readTime } from '../l1.js';
+import { readEpoch, readL1, readTime } from '../l1.js';
 import { bytes, decode, fields } from '../rlp.js';
 import { follow } from '../trie-proof.js';
 import { verifyBlock, type SignedBlock } from '../verify.js';
@@ -12,7 +12,7 @@ import type { Anchor } from './types.js';
 export interface VerifiedOptions extends Anchor {
   /** The gateway. By default it follows from the URL of the transport. */
   url?: string;
-  /** Seconds by which the signed block may be older than L1's newest block. By default 60. */
+  /** Seconds by which the signed block may be older than L1's newest block. By default three slots, and at least 60. */
   maxAge?: number;
   /** Told of each request that cannot be checked, which is then passed on. Without it such a request fails. */
   onUnchecked?: (method: string) => void;
@@ -97,11 +97,13 @@ class CheckedState {
 
   /** L1's clock decides the age, because a visitor's can be wrong, and that of a development chain is its own. */
   private async findBlock(): Promise<SignedBlock> {
-    const { l1, rollup, maxAge = 60 } = this.options;
+    const { l1, rollup } = this.options;
     const [document, now] = await Promise.all([this.gateway.get<SignedDocument>('tips/proof'), readTime(l1)]);
     const block = await this.check(document);
     // A retired committee can sign any time.
-    const end = await readEpochEnd(l1, rollup, document.committee!.epoch);
+    const { end, slot } = await readEpoch(l1, rollup, document.committee!.epoch);
+    // A quiet slot has one block, whose timestamp can be a slot old when it is built.
+    const maxAge = this.options.maxAge ?? Math.max(60, 3 * Number(slot));
     const age = now - (block.timestamp < end ? block.timestamp : end);
     if (age > maxAge) {
       throw new VerificationError(`The gateway's newest signed block, ${block.number}, is ${age} s `
