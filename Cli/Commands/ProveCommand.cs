@@ -30,8 +30,8 @@ internal static class ProveCommand
         ArchiveOption blobs = new("The rollup's archive, for blobs that L1 has pruned");
         Option<IReadOnlyList<Uri>?> gateways = new("--gateway")
         {
-            Description = "Gateways, separated by commas, that get a signed report in each slot, so that cloud doctor "
-                + "knows that this prover runs (default: none)",
+            Description = "Gateways, separated by commas. They serve the blobs that L1 has pruned, and get a signed "
+                + "report in each slot, so that cloud doctor knows that this prover runs (default: none)",
             Arity = ArgumentArity.ExactlyOne,
             CustomParser = OptionValues.HttpServers,
         };

@@ -64,6 +64,16 @@ internal sealed class Rehearsal(Terminal terminal, Site site, string url)
         findings.Add(new("withdrawal", $"{Withdrawn} ETH were paid on L1", null));
         terminal.Say("restoring the backup into a scratch folder");
         findings.Add(await RestoreAsync(token));
+
+        // Last, so that its holders have the whole rehearsal's time.
+        using GatewayClient gateway = CommonOptions.Connect(terminal, url)!;
+        (JsonElement? proving, string? unread) = await gateway.GetAsync("proving", token);
+        if (proving?.Field("standby").ValueKind != JsonValueKind.Null)
+        {
+            findings.Add(proving is { } known
+                ? ProverFindings.OfStandby(known)
+                : new("standby", unread ?? "it cannot be read", "repeat the rehearsal"));
+        }
     }
 
     private async Task<bool> CrossAsync(Command command, string[] amount, CancellationToken token)

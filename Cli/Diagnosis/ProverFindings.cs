@@ -57,6 +57,17 @@ internal static class ProverFindings
         };
     }
 
+    /// <summary>For a rehearsal: an offline standby shows only in this way that its keys and programs work.</summary>
+    /// <param name="proving">The answer of <c>/api/v1/proving</c>.</param>
+    public static Finding OfStandby(JsonElement proving) =>
+        proving.GetProperty("silentStandby").EnumerateArray().ToArray() is [_, ..] silent
+            ? new(
+                "standby",
+                $"nothing shows that the keys {string.Join(", ", silent)} work; have their holders run ./start.sh for "
+                    + "some minutes, until silentStandby of /api/v1/proving is empty",
+                null) { IsWarning = true }
+            : new("standby", "each of its keys has sent a signed report", null);
+
     private static bool IsSecond(JsonElement prover) => prover.Text("implementation") == "second";
 
     private static ulong NumberOf(JsonElement value) => value.ValueKind == JsonValueKind.Number ? value.GetUInt64() : 0;

@@ -5,6 +5,7 @@ using Cloud.L1.Keys;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Following;
+using Cloud.Settlement.Joining;
 using Cloud.Settlement.Proving;
 
 namespace Cloud.Cli.Proving;
@@ -27,6 +28,9 @@ internal sealed class GatewayReports(
 
     private readonly long[] _failures = new long[gateways.Count];
     private long? _sentAt;
+
+    /// <summary>The same gateways, which also serve the blobs that L1 has pruned.</summary>
+    public List<PeerClient> Peers { get; } = [.. gateways.Select(url => new PeerClient(new(url), terminal.Time))];
 
     /// <summary>Sends a report if one is due. A failure does not concern proving.</summary>
     public async Task StepAsync(Follower follower, CancellationToken token)
@@ -62,7 +66,11 @@ internal sealed class GatewayReports(
         }
     }
 
-    public void Dispose() => Array.ForEach(_gateways, static gateway => gateway.Dispose());
+    public void Dispose()
+    {
+        Array.ForEach(_gateways, static gateway => gateway.Dispose());
+        Peers.ForEach(static peer => peer.Dispose());
+    }
 
     private static Uri RpcOf(Uri url) =>
         new(TypedUrl.Gateway(url), TypedUrl.KeyIn(url) is { } apiKey ? $"rpc/{Uri.EscapeDataString(apiKey)}" : "rpc");

@@ -126,8 +126,10 @@ internal static class ProverProcess
         ProverState state = new(settings.Data.FullName, terminal);
         using WorldState world = state.Open(genesis);
         using BeaconBlobSource? beacon = Beacon(settings, time);
-        IBlobSource blobs = settings.Blobs is { } archive ? new BlobArchive(ArchiveStore.Open(archive), beacon)
-            : beacon ?? throw new SettingException("neither --beacon nor --blobs is given", "name a beacon node, an archive with the blobs, or both");
+        using GatewayReports reports = new(terminal, settings.Gateways, key, genesis);
+        IBlobSource? online = beacon is null ? null : new PeerBlobSource(beacon, reports.Peers);
+        IBlobSource blobs = settings.Blobs is { } archive ? new BlobArchive(ArchiveStore.Open(archive), online)
+            : online ?? throw new SettingException("neither --beacon nor --blobs is given", "name a beacon node, an archive with the blobs, or both");
         RollupDeployment deployment = new(chainId, published?.DeploymentBlock ?? settings.DeploymentBlock, default, deployed.Verifier, key.Address, deployed.Clock.ProofWindow, GenesisWorld.RootOf(genesis), genesis);
         using StoredWatcher watcher = StoredWatcher.Open(
             Path.Combine(settings.Data.FullName, StoredWatcher.FolderName),
@@ -157,7 +159,6 @@ internal static class ProverProcess
         Prover prover = new(follower, key, shares, sender, options, account);
         ProverReport report = new(terminal, key.Address, deployed.Verifier);
         ForkWarnings forks = new(terminal, new GovernanceWatch(client, rollup, genesis.Chain), genesis.Timing.L1Slot);
-        using GatewayReports reports = new(terminal, settings.Gateways, key, genesis);
         VetoHorizon? horizon = account is null ? null : new(follower, account.Reader);
         Standstill standstill = Standstill.OfChain(time, deployed.Clock);
         (int? code, bool rests) = (ExitCode.Right, false);

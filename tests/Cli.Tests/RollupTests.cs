@@ -111,17 +111,25 @@ public sealed class RollupTests : IDisposable
             "--until", "checkpointed");
     }
 
-    [Fact]
-    public async Task A_prover_beside_the_rollup_gets_its_state_from_L1_alone()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_prover_gets_its_state_from_L1_and_the_blobs_that_L1_lacks_from_a_gateway(bool hasBeacon)
     {
         CancellationToken cancel = TestContext.Current.CancellationToken;
         await using PreconfCloud cloud = await Realistic.StartAsync(new PreconfCloudOptions { DataFolder = Path.Combine(_folder, "chain"), Plan = Realistic.Plan }, cancel);
         using JsonDocument keys = JsonDocument.Parse(await File.ReadAllBytesAsync(Path.Combine(cloud.DataFolder, "keys.json"), cancel));
         Dictionary<string, string?> prover = new(Payer) { ["PROVER_KEY"] = keys.RootElement.GetProperty("prover").GetString() };
         string l1 = cloud.L1!.Address.ToString();
+        using ClosedPort away = new();
+        string[] blobs = hasBeacon ? ["--beacon", l1] : ["--beacon", away.Url, "--gateway", $"{cloud.Address}"];
         (int code, string output, string errors) = await CloudProcess.RunAsync(
-            prover, "prove", "--l1", l1, "--beacon", l1, "--rollup", cloud.Deployment.Genesis.Rollup.ToString(),
-            "--shares", Path.Combine(_folder, "shares"), "--data", Path.Combine(_folder, "prover"), "--key-env", "PROVER_KEY", "--until", "1");
+            prover,
+            [
+                "prove", "--l1", l1, .. blobs, "--rollup", $"{cloud.Deployment.Genesis.Rollup}", "--until", "1",
+                "--shares", Path.Combine(_folder, "shares"), "--data", Path.Combine(_folder, "prover"),
+                "--key-env", "PROVER_KEY",
+            ]);
         Assert.True(code == 0, errors);
         Match last = Regex.Matches(output, @"L2 block (\d+), state (0x[0-9a-f]{64})").Last();
         ulong number = ulong.Parse(last.Groups[1].Value, CultureInfo.InvariantCulture);

@@ -18,7 +18,8 @@ internal sealed record ProvingDocument(
     StandbyProvers? Standby,
     int SecondThreshold,
     ImmutableArray<ProvingDocument.Member> Roster,
-    Address? OwnKey)
+    Address? OwnKey,
+    ImmutableArray<Address> SilentStandby)
 {
     public static ProvingDocument Of(ProvingStatus status, ProverRoster roster, ReportBook book, Address? own) => new(
         status.L1Block,
@@ -35,7 +36,8 @@ internal sealed record ProvingDocument(
         status.Terms.Standby,
         status.Terms.Set.SecondThreshold,
         [.. roster.All.Select(prover => MemberOf(prover, book.Find(prover.Address)))],
-        own);
+        own,
+        [.. (status.Terms.Standby?.Provers ?? []).Where(key => book.Find(key) is null)]);
 
     private static Member MemberOf(ProverStanding prover, SignedReport? report) => new(
         prover.Address,

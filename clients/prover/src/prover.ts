@@ -77,7 +77,8 @@ export class Prover {
       if (!wallet) continue;
       const reporter = new Reporter(follower, genesis, wallet);
       running.push(loops.run(`reports to ${name}`, genesis.timing.slot / 4, atHead(async ({ head }) => {
-        if (duties?.role === 'prover') await reporter.step(head.number);
+        // A standby's report shows that its key works.
+        if (duties?.role === 'prover' || duties?.role === 'standby') await reporter.step(head.number);
       })));
     }
     await Promise.race(running).catch((error: unknown) => {

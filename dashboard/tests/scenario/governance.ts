@@ -37,6 +37,7 @@ export const proving: Proving = {
   newestProof: null,
   vetoes: [],
   endedAt: null,
+  silentStandby: [],
   standby: null,
   roster: [
     { address: address('1'), implementation: 'first', balance: `${3e18}`, endorsed: 12, objected: null, report: null },

@@ -57,6 +57,8 @@ public sealed class DeploymentGuideTests : IAsyncLifetime
         string rehearsed = await _machine.RunAsync(lines[5]).WaitAsync(TimeSpan.FromMinutes(20), _token);
         Assert.Matches("ok +deposit .*\nok +proof .*\nok +withdrawal .*\nok +restore ", rehearsed);
         Assert.Matches("ok +provers +2 of 2 .*\nok +second-provers +2 of 2 ", rehearsed);
+        Assert.Matches("WARN +standby +nothing shows", rehearsed);
+        await TryTheStandbyAsync();
 
         _archive.SetAway(true);
         await DoctorSaysAsync("FIX .*archive");
@@ -105,6 +107,22 @@ public sealed class DeploymentGuideTests : IAsyncLifetime
         ulong sent = await _safe.SentAsync(TestAccount.Of(0));
         await _machine.RunAsync($"rm backup.tar.gz && {deploy}");
         Assert.Equal(sent, await _safe.SentAsync(TestAccount.Of(0)));
+    }
+
+    private async Task TryTheStandbyAsync()
+    {
+        RunningProgram[] standby =
+        [
+            .. Directory.GetDirectories(Path.Combine(_machine.Folder, "parties"), "standby*").Select(folder =>
+                _machine.Start(_machine.Shell(
+                    $"exec parties/{Path.GetFileName(folder)}/start.sh --gateway http://127.0.0.1:{_port}"))),
+        ];
+        Assert.Equal(2, standby.Length);
+        using HttpClient http = new();
+        await HostApi.UntilAsync(async () =>
+            (await http.GetStringAsync($"http://127.0.0.1:{_port}/api/v1/proving", _token))
+                .Contains("\"silentStandby\":[]", StringComparison.Ordinal));
+        await Task.WhenAll(standby.Select(static one => one.StopAsync(TimeSpan.FromMinutes(1))));
     }
 
     /// <summary>L1 still has the blobs, and the rehearsal must not take them from there.</summary>
