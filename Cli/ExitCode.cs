@@ -14,4 +14,7 @@ internal static class ExitCode
 
     /// <summary>A proof is valid, and its transaction has reverted.</summary>
     public const int Reverted = 3;
+
+    /// <summary>A payment is under way, and is not shown as made. Starting it again would pay twice.</summary>
+    public const int Unfinished = 4;
 }

@@ -140,7 +140,8 @@ internal static class OptionValues
         {
             if (TypedAddress.Read(token.Value, out Protocol.Primitives.Address account) is { } rule)
             {
-                result.AddError($"{(result.Parent as OptionResult)?.Option.Name} is '{token.Value}'; it is {rule}.");
+                string name = (result.Parent as OptionResult)?.Option.Name ?? result.Argument.Name;
+                result.AddError($"{name} is '{token.Value}'; it is {rule}.");
                 return null;
             }
 

@@ -45,7 +45,7 @@ internal static class ClaimCommand
                 + "before that. The last state is rebuilt from L1 "
                 + "and blobs; the data folder needs only the two files of cloud fetch. The account's key comes from "
                 + $"--keystore or {L1Options.PayerVariable}. Exit code 1: the chain goes on; 2: nothing could be "
-                + "done.")
+                + "done; 4: a withdrawal still waits for its delay.")
         {
             payer.L1, beacon, archive, data, snapshot, to, token, redirect, wait, yes, payer.Keystore, payer.Password,
             json,

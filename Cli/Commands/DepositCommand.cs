@@ -34,7 +34,8 @@ internal static class DepositCommand
             "Deposits ETH or tokens on the L2, and can call a contract there as the paying L1 account. "
                 + "Proposers have to include it. It is simulated first, and followed on the L2 for two minutes. "
                 + $"The key comes from --keystore or {L1Options.PayerVariable}. Exit code 1: it failed on L1 or "
-                + "the L2, or the bridge for tokens is not open yet; 2: the deposit was not sent.")
+                + "the L2, or the bridge for tokens is not open yet; 2: the deposit was not sent; 4: it is sent, and "
+                + "L1 does not show it yet.")
         {
             to, token, call, gas,
         };

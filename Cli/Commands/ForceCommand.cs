@@ -30,7 +30,8 @@ internal static class ForceCommand
             "Sends an L2 transaction through L1, so that no proposer can censor it: the contract accepts no "
                 + "checkpoint that skips it for long. It needs no gateway; with one, it is simulated first and "
                 + $"followed for two minutes. The key comes from --keystore or {L1Options.PayerVariable}. "
-                + "Exit code 1: it failed on L1 or the L2; 2: nothing was sent.")
+                + "Exit code 1: it failed on L1 or the L2; 2: nothing was sent; 4: it is sent, and L1 does not show "
+                + "it yet.")
         {
             to, value, call, gas,
         };

@@ -55,7 +55,7 @@ internal sealed class ScheduleCommand(Terminal terminal, bool byCouncil)
         ForAccount("owner", "Replaces the owner.", static account => new GovernedChange.SetOwner(account)),
         Form(
             "renounce",
-            "Removes the owner for ever: not even a lost prover can be replaced after it.",
+            "Removes the owner for ever: only a council can replace a lost prover after it.",
             static _ => new GovernedChange.SetOwner(default)),
         Overrule(),
         Payee(),
@@ -95,10 +95,25 @@ internal sealed class ScheduleCommand(Terminal terminal, bool byCouncil)
         "On older contracts: lifts a prover's veto, and takes its right to another.",
         static account => new GovernedChange.Overrule(account));
 
-    private Command Eject() => ForAccount(
-        "eject",
-        "Begins a validator's exit, and takes it off the allow-list. It keeps its stake.",
-        static account => new GovernedChange.Eject(account));
+    /// <summary>Several go into one change, since the governor lists too few for a large committee.</summary>
+    private Command Eject()
+    {
+        Argument<Address[]> validators = new("account")
+        {
+            Description = "Its address; name several for one change",
+            Arity = ArgumentArity.OneOrMore,
+            CustomParser = OptionValues.Accounts,
+        };
+        return Form(
+            "eject",
+            "Begins a validator's exit, and takes it off the allow-list. It keeps its stake.",
+            typed => Of(typed.GetRequiredValue(validators)),
+            validators);
+
+        static GovernedChange Of(Address[] all) => all is [var one]
+            ? new GovernedChange.Eject(one)
+            : new GovernedChange.Together([.. all.Select(static each => new GovernedChange.Eject(each))]);
+    }
 
     private Command Seats()
     {

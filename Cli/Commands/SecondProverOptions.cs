@@ -19,7 +19,8 @@ internal sealed class SecondProverOptions(bool isStandby = false)
 
     private readonly Option<int?> _threshold = new(isStandby ? "--standby-second-threshold" : "--second-threshold")
     {
-        Description = "How many of those a proof needs besides (default: more than half)",
+        Description = "How many of those a proof needs besides (default: more than half"
+            + (isStandby ? ")" : "; a pair has no default)"),
         CustomParser = static result => OptionValues.Number(result, PlanRanges.Provers),
     };
 

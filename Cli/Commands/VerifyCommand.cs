@@ -32,7 +32,8 @@ internal static class VerifyCommand
             "verify",
             "Checks a proof against L1, or offline against --committee, and names the highest status that it has "
             + "checked. Exit code 0: valid; 1: a check fails, or nothing could be checked; 2: no proof, a bad "
-            + "argument, or L1 does not answer; 3: valid, but the transaction has reverted.")
+            + "argument, or L1 does not answer; 3: valid, but the transaction has reverted; 4: valid, but a veto on "
+            + "L1 can take the transaction back.")
         {
             file, l1, chain, rollup, committee, slots, allowRevert, json,
         };
@@ -73,6 +74,7 @@ internal static class VerifyCommand
             CommitteeCommitment = committee is null ? null : commitment,
             SlotsPerEpoch = slots,
         };
+        bool isVetoed = false;
         if (l1 is not null || !string.IsNullOrWhiteSpace(Environment.GetEnvironmentVariable(L1Options.L1Variable)))
         {
             using FailoverJsonRpc? rpc = L1Options.Connect(terminal, l1);
@@ -93,8 +95,9 @@ internal static class VerifyCommand
                     return ExitCode.Unusable;
                 }
 
-                trust = await new ProofOnL1(new RollupViews(client, proof.Context.Rollup, cancellationToken))
-                    .ReadAsync(trust, proof.Committee, proof.Rungs).ConfigureAwait(false);
+                ProofOnL1 onL1 = new(new RollupViews(client, proof.Context.Rollup, cancellationToken));
+                trust = await onL1.ReadAsync(trust, proof.Committee, proof.Rungs).ConfigureAwait(false);
+                isVetoed = await onL1.IsVetoedAsync().ConfigureAwait(false);
             }
             catch (IOException failure)
             {
@@ -103,6 +106,12 @@ internal static class VerifyCommand
         }
 
         ProofVerdict verdict = new ProofVerifier(trust).Verify(proof);
+        bool isUnderVeto = isVetoed && verdict is { IsValid: true, Proven: not "finalized" };
+        if (isUnderVeto)
+        {
+            terminal.Warn("a prover has vetoed a proof, which can take back all that is not finalized");
+        }
+
         if (isJson)
         {
             terminal.Json(new
@@ -146,7 +155,7 @@ internal static class VerifyCommand
         {
             { IsValid: false } => ExitCode.Wrong,
             { Succeeded: false } when !allowsRevert => ExitCode.Reverted,
-            _ => ExitCode.Right,
+            _ => isUnderVeto ? ExitCode.Unfinished : ExitCode.Right,
         };
     }
 

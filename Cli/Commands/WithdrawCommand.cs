@@ -58,8 +58,8 @@ internal static class WithdrawCommand
                 + "comes next. The payment on L1 is simulated before anything leaves the L2. The transaction on the L2 "
                 + "is followed by its proof on L1, once the state with it is proven there, and by the payment after "
                 + "the delay and the challenge period. The key pays on both chains and comes from --keystore or "
-                + $"{L1Options.PayerVariable}. Exit code 1: the next step is not possible yet, or the transaction "
-                + "failed on the L2; 2: nothing could be done.")
+                + $"{L1Options.PayerVariable}. Exit code 0: begun, or with --wait or --transaction paid; 1: it "
+                + "failed; 2: nothing could be done; 4: it is sent and not paid yet, so resume it with --transaction.")
         {
             amount, transaction, to, redirect, token, forced, collect,
         };

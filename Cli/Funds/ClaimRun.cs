@@ -59,8 +59,9 @@ internal sealed class ClaimRun(
             Print(paid, results, inFlight.Unknown);
         }
 
+        int unrefused = results.Any(static result => result.Delay is not null) ? ExitCode.Unfinished : ExitCode.Right;
         return results.Select(result => result.Refusal).Prepend(refusal).OfType<Refusal>()
-            .Select(one => one.Report(session.Terminal)).DefaultIfEmpty(ExitCode.Right).Max();
+            .Select(one => one.Report(session.Terminal)).DefaultIfEmpty(unrefused).Max();
     }
 
     private async Task<List<(Address, Bytes, UInt256)>> ListBalancesAsync(CancellationToken cancellationToken)

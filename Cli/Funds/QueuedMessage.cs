@@ -20,7 +20,7 @@ internal sealed record QueuedMessage(L1Receipt Receipt, InboxMessage Message, Ha
             return new Refusal(
                 $"L1 transaction {receipt.TransactionHash} succeeded, but its receipt has no message for the L2",
                 "look the transaction up on another L1 node before you send another one",
-                ExitCode.Wrong);
+                ExitCode.Unfinished);
         }
 
         InboxMessage message = new(queued.Index, queued.Sender, queued.To, queued.Value, queued.GasLimit, queued.Data);

@@ -4,6 +4,7 @@ using Cloud.Bridge.Withdrawals;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
 using Cloud.Execution.Processing;
+using Cloud.Deployment.Governance;
 using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
@@ -87,7 +88,7 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
                 "the chain has ended on L1",
                 $"nothing was sent; get the account's funds with {CommandLine.Launcher.Cli} claim");
 
-    /// <summary>Refuses a deposit on a public L1 under a veto or a stall: what it buys can be taken back.</summary>
+    /// <summary>Refuses a deposit on a public L1 that its owner could not withdraw in time.</summary>
     public async Task<Refusal?> CheckProvingAsync(CancellationToken cancellationToken)
     {
         if (RollupPlan.IsDevelopmentChain(L1ChainId) || !Deployed.Contract.HasVetoes)
@@ -103,11 +104,21 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
         }
 
         // Without a veto, this says that the contract counts the chain as stalled, also where it has no council.
-        return Deployed.Contract.HasRemedies
-            && (await L1.ReadAsync(Address, RollupAbi.Council, cancellationToken).ConfigureAwait(false)).MayAct
-            ? new Refusal(
+        if (Deployed.Contract.HasRemedies
+            && (await L1.ReadAsync(Address, RollupAbi.Council, cancellationToken).ConfigureAwait(false)).MayAct)
+        {
+            return new Refusal(
                 "the proof of an earlier deposit is overdue, so this one might not be withdrawn for weeks",
-                $"nothing was sent; wait until the rollup is proven again, {BridgeSession.OrSkip}")
+                $"nothing was sent; wait until the rollup is proven again, {BridgeSession.OrSkip}");
+        }
+
+        GovernanceState? governance = await L1.AskAsync(
+            new GovernanceReader(L1.Client, Address).ReadAsync(cancellationToken)).ConfigureAwait(false);
+        return governance?.InescapableChange is { } change
+            ? new Refusal(
+                $"a scheduled change can run before this deposit could be withdrawn: {change.Description}",
+                $"nothing was sent; read it with {CommandLine.Launcher.Cli} govern show, and wait until it has run, "
+                    + BridgeSession.OrSkip)
             : null;
     }
 

@@ -61,8 +61,21 @@ internal sealed class Wallet(Chain chain, IL1Signer key, TimeProvider time)
 
         ulong chainId = await chain.AskAsync(chain.Client.GetChainIdAsync(cancellationToken)).ConfigureAwait(false);
         L1Sender sender = new(chain.Client, key, chainId, MineLimit, Poll, time) { MayRest = !chain.IsL1 };
-        SenderOutcome outcome = await sender
-            .SendAsync(new L1Request(call.To, call.Data, call.Value), cancellationToken).ConfigureAwait(false);
+        Hash256? signed = null;
+        L1Request request = new(call.To, call.Data, call.Value) { Signed = hash => signed = hash };
+        SenderOutcome outcome;
+        try
+        {
+            outcome = await sender.SendAsync(request, cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (signed is not null)
+        {
+            return new Refusal(
+                $"the wait for {purpose}, transaction {signed} on {chain.Name}, was interrupted",
+                "it can still be included: look it up before you send another one",
+                ExitCode.Unfinished);
+        }
+
         switch (outcome)
         {
             case SenderOutcome.Mined mined:
@@ -80,12 +93,12 @@ internal sealed class Wallet(Chain chain, IL1Signer key, TimeProvider time)
                     slow.Explain(
                         $"{purpose}, transaction {slow.Hash}, is in no block of {chain.Name} after {slow.After}"),
                     "it can still be included: look it up before you send another one",
-                    ExitCode.Wrong);
+                    ExitCode.Unfinished);
             case SenderOutcome.NotSent { IsNonceTaken: true }:
                 return new Refusal(
                     $"{purpose} has no receipt on {chain.Name}, and its nonce is used",
                     "look at the account's newest transaction before you send another one",
-                    chain.IsL1 ? ExitCode.Unusable : ExitCode.Wrong);
+                    ExitCode.Unfinished);
             case SenderOutcome.NotSent unsent:
                 return new Refusal(chain.About(unsent.Message), $"{purpose} was not sent; correct it and try again");
             default:

@@ -76,17 +76,27 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
         int code = ExitCode.Unusable;
         try
         {
-            code = await ContinueAsync(arrival.Transaction, cancellationToken).ConfigureAwait(false);
-            return code;
+            code = await session.AskAsync(ContinueAsync(arrival.Transaction, cancellationToken)).ConfigureAwait(false);
+            return code == ExitCode.Unusable ? ExitCode.Unfinished : code;
+        }
+        catch (ChainException unanswered)
+        {
+            _ = unanswered.Refusal.Report(session.Terminal);
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            // Ctrl-C ends the wait, and not the withdrawal.
         }
         finally
         {
             // Whatever ends the wait, the user must not take it for a withdrawal that was never sent.
-            if (code != ExitCode.Right)
+            if (code is not (ExitCode.Right or ExitCode.Wrong))
             {
                 session.Terminal.Warn($"the withdrawal is sent; continue with: {NextCommand(arrival.Transaction)}");
             }
         }
+
+        return ExitCode.Unfinished;
     }
 
     /// <summary>Takes the steps of an L2 transaction's withdrawals that are possible now, or waits for all.</summary>
@@ -113,7 +123,8 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
                         .ConfigureAwait(false)
                     : ExitCode.Right;
             }
-            while (step == ExitCode.Wrong && await WaitsAsync(cancellationToken).ConfigureAwait(false));
+            while (step is ExitCode.Wrong or ExitCode.Unfinished
+                && await WaitsAsync(cancellationToken).ConfigureAwait(false));
 
             code = Math.Max(code, step);
         }
@@ -158,7 +169,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
                 return new Refusal(
                     $"the L2 has taken back the block of transaction {transaction}, and its mempool lacks it",
                     $"look it up with {Launcher.Cli} tx {transaction}, and send another one only if it is dropped",
-                    ExitCode.Wrong);
+                    ExitCode.Unfinished);
             }
         }
         while (receipt is null && session.Terminal.Time.GetElapsedTime(start) < ReceiptLimit
@@ -166,7 +177,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
 
         if (receipt is null)
         {
-            return new Refusal($"transaction {transaction} is in no block of the L2", Remedy, ExitCode.Wrong);
+            return new Refusal($"transaction {transaction} is in no block of the L2", Remedy, ExitCode.Unfinished);
         }
 
         if (!receipt.Succeeded)
@@ -174,7 +185,9 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
             string reason =
                 await FailureReason.TraceAsync(session.L2.Rpc, transaction, cancellationToken).ConfigureAwait(false);
             return new Refusal(
-                $"transaction {transaction} failed on the L2: {reason}", "the funds are still on the L2");
+                $"transaction {transaction} failed on the L2: {reason}",
+                "the funds are still on the L2",
+                ExitCode.Wrong);
         }
 
         ImmutableArray<Withdrawal> all = [.. receipt.Logs.Select(Withdrawal.Read).OfType<Withdrawal>()];
@@ -198,7 +211,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
         return waits;
     }
 
-    /// <summary>Does what can be done now; <see cref="ExitCode.Wrong"/> where more is to come.</summary>
+    /// <summary>Does what can be done now; <see cref="ExitCode.Unfinished"/> where more is to come.</summary>
     private async Task<int> StepAsync(
         WithdrawalGuide guide,
         Withdrawal withdrawal,
@@ -244,7 +257,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
                 string next = waits ? "" : $", and continue with: {NextCommand(transaction)}";
                 Print(name, transaction, $"{position}, {name}: {way.Next}{next}", isLast: !waits, way);
                 await (waits ? _wait.CheckAsync(way, cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
-                return ExitCode.Wrong;
+                return ExitCode.Unfinished;
             }
 
             Refusal? refusal = way.Stage is WithdrawalStage.Provable provable

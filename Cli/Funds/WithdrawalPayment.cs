@@ -101,7 +101,7 @@ internal sealed class WithdrawalPayment(BridgeSession session, Address portal, W
                 : new Refusal(
                     $"the receiver {withdrawal.Target} has until {earliest:u} to take the withdrawal",
                     "repeat the command then, or give --wait",
-                    ExitCode.Wrong);
+                    ExitCode.Unfinished);
         }
 
         return error?.Name == "TargetAccepts"

@@ -130,10 +130,13 @@ internal sealed class GovernActions(Terminal terminal, RollupOnL1 rollup, Govern
         }
 
         // The contract lets a mistyped address pass.
-        if (change is GovernedChange.Eject { Validator: var validator } && !await IsStakedAsync(validator, token))
+        foreach (Address validator in change.Parts().OfType<GovernedChange.Eject>().Select(static one => one.Validator))
         {
-            return new Refusal(
-                $"{validator} is no active validator", "nothing was sent; cloud inspect lists the validators");
+            if (!await IsStakedAsync(validator, token))
+            {
+                return new Refusal(
+                    $"{validator} is no active validator", "nothing was sent; cloud inspect lists the validators");
+            }
         }
 
         if (!PartyRules.Concern(change))

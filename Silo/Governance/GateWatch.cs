@@ -47,6 +47,7 @@ internal sealed class GateWatch(
             [
                 .. await RunningGate.ReadAsync(l1, state, own, token),
                 .. await RunningGate.ReadTipsAsync(l1, rollup, token),
+                .. RunningGate.CheckIncome(state, rollup.Owner, rollup.FeeRecipient),
             ];
         }
         catch (IOException)

@@ -20,7 +20,8 @@ internal static class NodeAlarms
         "locked-block-missing",
         AlarmSeverity.Degraded,
         "Start a silo that has the blocks. If none has, the committee gives them up after 50 slots. "
-        + "To give them up sooner, make a new data folder with cloud backup and cloud restore.");
+        + "To give them up sooner, make a new data folder with cloud backup and cloud restore. That folder cannot "
+        + "report these promises as broken, so wait if users rely on the reports.");
 
     public static AlarmKind DutiesMissed { get; } = new(
         "duties-missed",
@@ -70,7 +71,8 @@ internal static class NodeAlarms
         "proof-vetoed",
         AlarmSeverity.Degraded,
         "Run the standby's provers, which decide a lone veto, and keep them running while it stands. If the veto is a "
-        + "mistake, its prover ends it with cloud prove lift, or the owner replaces that prover. If a proof is held "
+        + "mistake, its prover ends it with cloud prove lift. The owner can replace that prover only once the standby "
+        + "has upheld the proof. Of two vetoes one must be lifted, unless a council acts. If a proof is held "
         + "for the close delay, the transactions since are lost.");
 
     public static AlarmKind ProofUnverified { get; } = new(

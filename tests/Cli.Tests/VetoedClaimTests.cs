@@ -71,7 +71,9 @@ public sealed class VetoedClaimTests : IDisposable
         Assert.Matches(@"^299\d{16}$", first.RootElement.Text("wei"));
 
         Directory.Delete(Path.Combine(_folder, "claim"), recursive: true);
-        JsonElement second = await RunAsync("claim");
+        (code, output, errors) = await CloudProcess.RunAsync(_user, "claim", "--json", "--data", _folder);
+        Assert.True(code == ExitCode.Unfinished, errors);
+        JsonElement second = JsonElement.Parse(output);
         Assert.Equal(("0", 0), (second.Text("wei"), second.GetProperty("unknownWithdrawals").GetInt32()));
         Assert.Equal((Unproven, "delayed"), WithdrawalOf(second));
         await SkipAsync();
@@ -142,12 +144,12 @@ public sealed class VetoedClaimTests : IDisposable
     private Task<JsonElement> RunAsync(string command) =>
         CloudProcess.JsonAsync(_user, [.. command.Split(' '), "--data", _folder]);
 
-    /// <summary>What a command prints that may end with exit code 1; null for nothing.</summary>
+    /// <summary>What a command prints that may fail, or be unfinished; null for nothing.</summary>
     private async Task<JsonElement?> TryAsync(string command)
     {
         (int code, string output, string errors) =
             await CloudProcess.RunAsync(_user, [.. command.Split(' '), "--json", "--data", _folder]);
-        Assert.True(code <= 1, errors);
+        Assert.True(code != ExitCode.Unusable, errors);
         return string.IsNullOrWhiteSpace(output) ? null : JsonSerializer.Deserialize<JsonElement>(output);
     }
 }

@@ -95,7 +95,7 @@ public sealed class WaitTests : IAsyncLifetime, IJsonRpc
     [Fact]
     public async Task The_wait_for_a_receipt_ends()
     {
-        Assert.Equal(ExitCode.Wrong, await ContinueAsync(default));
+        Assert.Equal(ExitCode.Unfinished, await ContinueAsync(default));
         Assert.Contains("is in no block of the L2", _errors.ToString(), StringComparison.Ordinal);
     }
 

@@ -278,13 +278,14 @@ internal static partial class RollupFields
         Of<Address>(
             "feeRecipient",
             FieldForm.Account,
-            "Who gets the tips (default: --owner, or without it the proposer)",
+            "Who gets the tips on the L2 and the treasury's surplus on L1 (default: --owner; without it the proposer "
+            + "and the payer)",
             static (plan, recipient) => plan with { FeeRecipient = recipient }),
         Of<UInt256>(
             "keyFunds",
             FieldForm.Ether,
             "ETH that each of the node's three keys gets for gas on L1; at most 1 for its prover key if that is no "
-            + "prover. The fees refill them up to that (default: 10)",
+            + "prover. The fees refill them up to that (default: 10; cloud init writes 1 for a test network)",
             static (plan, wei) => plan with { KeyFunds = wei }) with { Use = FieldUse.Init | FieldUse.Deploy },
         Of<UInt256>(
             "proverFunds",

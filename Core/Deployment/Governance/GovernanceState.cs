@@ -73,6 +73,10 @@ public sealed record GovernanceState
     /// <summary>The changes that can still be executed, now or later.</summary>
     public IEnumerable<ScheduledChange> Pending => Scheduled.Where(change => Time < change.ExpiresAt);
 
+    /// <summary>A change that can decide about funds before an exit that begins now is paid; null for none.</summary>
+    internal ScheduledChange? InescapableChange => Pending.FirstOrDefault(pending =>
+        pending.ReadyAt < Time + ExitTime + MaxPause && pending.Changes.Any(static change => change.DecidesFunds));
+
     /// <summary>The time before which no fork can be added, moved or cancelled any more.</summary>
     /// <remarks>A pending change can shorten the notice of a fork, by ending the challenge period.</remarks>
     public ulong ForksFixedUntil => Time + (Pending.Any() ? 0 : Delay) + ExitTime - ChallengePeriod;

@@ -13,6 +13,11 @@ public abstract record GovernedChange
     {
     }
 
+    /// <summary>Whether it changes who can take what users have deposited.</summary>
+    internal bool DecidesFunds => Parts().Any(static part => part
+        is UpgradeCore or UpgradePortal or SetVerifier or SetStandby or SetCouncil or Overrule or Other
+        or SetTerm { Term: RollupTerm.ChallengePeriod or RollupTerm.ShortChallengePeriod });
+
     /// <summary>What it does, in one sentence.</summary>
     public string Describe() => this switch
     {

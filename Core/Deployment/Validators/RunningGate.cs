@@ -1,4 +1,5 @@
 using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
 using Cloud.L1.Bindings;
@@ -55,6 +56,34 @@ internal static class RunningGate
                 "Give --fee-recipient.",
                 "the field feeRecipient in rollup.json, and a restart")]
             : [];
+
+    /// <summary>The points of a rollup whose income still goes to its first owner, who has been replaced.</summary>
+    internal static IEnumerable<OpenPoint> CheckIncome(GovernanceState state, Address? firstOwner, Address? tipsTo)
+    {
+        if (firstOwner is not { } former || state.Owner.IsZero || state.Owner == former || tipsTo == former)
+        {
+            yield break;
+        }
+
+        if (state.Treasury?.Recipient == former)
+        {
+            yield return new(
+                "former-owner",
+                $"The treasury's surplus goes to the former owner {former}.",
+                "Give --fee-recipient.",
+                "cloud govern schedule recipient ADDRESS");
+        }
+
+        if (tipsTo is null)
+        {
+            yield return new(
+                "former-owner-tips",
+                $"The tips go to the former owner {former}.",
+                "Give --fee-recipient.",
+                $"the field feeRecipient in rollup.json, with {VaultContract.Address} for an owner that is a contract, "
+                    + "and a restart");
+        }
+    }
 
     /// <summary>The point of a set at its floor that a validator is about to leave.</summary>
     private static async Task<OpenPoint[]> ReadNoticeAsync(

@@ -3,6 +3,7 @@ using Cloud.Deployment.Plans;
 using Cloud.Deployment.Validators;
 using Cloud.Harness;
 using Cloud.L1.Abi;
+using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Deployment;
@@ -36,6 +37,25 @@ public sealed class RunningGateTests(Anvil anvil)
         TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 4);
         await rollup.SendAsync(ByName.Rollup("limitSeats", 0));
         Assert.NotNull(await FindAsync(rollup, "payer-seats"));
+    }
+
+    [Fact]
+    public async Task Income_that_goes_to_a_former_owner_is_an_open_point_unless_the_plan_has_named_that_account()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil);
+        CancellationToken token = TestContext.Current.CancellationToken;
+        GovernanceState state = (await new GovernanceReader(anvil.Client, rollup.Address).ReadAsync(token))!;
+        (Address former, Address other) = (Anvil.AddressOf(TestRollup.Key("former")), Anvil.Rich);
+        GovernanceState handedOver =
+            state with { Owner = other, Treasury = new(default, former, default!, default, default, []) };
+
+        Assert.Equal(["former-owner", "former-owner-tips"], NamesOf(handedOver, tipsTo: null));
+        Assert.Equal(["former-owner"], NamesOf(handedOver, tipsTo: other));
+        Assert.Empty(NamesOf(handedOver, tipsTo: former));
+        Assert.Empty(NamesOf(handedOver with { Owner = former }, tipsTo: null));
+
+        IEnumerable<string> NamesOf(GovernanceState now, Address? tipsTo) =>
+            RunningGate.CheckIncome(now, former, tipsTo).Select(static point => point.Name);
     }
 
     [Fact]

@@ -94,6 +94,26 @@ public sealed class RemedyCommandTests(Anvil anvil) : IClassFixture<Anvil>
         Assert.Null(await local.CheckProvingAsync(Cancel));
     }
 
+    [Theory]
+    [InlineData("provers --prover", true)]
+    [InlineData("guardian", false)]
+    public async Task On_a_public_L1_a_deposit_is_refused_once_it_cannot_escape_a_change_that_decides_about_funds(
+        string change, bool isRefused)
+    {
+        await StartAsync(council: default);
+        Assert.True((await RollupOnL1.FindAsync(Chain.L1(anvil.Rpc), _rollup.Address, null, Cancel))
+            .TryGet(out RollupOnL1? local, out _));
+        RollupOnL1 onPublic = local with { L1ChainId = 1 };
+        await new GovernTerminal(_rollup, await _governing.FundAsync(OwnerKey)).JsonAsync($"schedule {change} {Other}");
+        Assert.Null(await onPublic.CheckProvingAsync(Cancel));
+
+        await anvil.WaitAsync(_rollup.Parameters.GovernanceDelay - 60);
+        await anvil.AskAsync("evm_mine");
+        string refusal = $"{await onPublic.CheckProvingAsync(Cancel)}";
+        Assert.Equal(isRefused, refusal.Contains("a scheduled change can run before", StringComparison.Ordinal));
+        Assert.Null(await local.CheckProvingAsync(Cancel));
+    }
+
     [Fact]
     public async Task On_a_public_L1_a_claim_ends_the_chain_only_if_the_user_agrees()
     {
@@ -111,6 +131,23 @@ public sealed class RemedyCommandTests(Anvil anvil) : IClassFixture<Anvil>
         Refusal? refusal = await ChainEnding.EndAsync(session, isPatient: false, isMeant: false, Cancel);
         Assert.Contains("give --yes", refusal!.Remedy, StringComparison.Ordinal);
         Assert.Equal(block, (await anvil.HeadAsync()).Number);
+    }
+
+    [Fact]
+    public async Task One_change_ejects_several_validators()
+    {
+        _rollup = await TestRollup.StartAsync(
+            anvil, 4, change: p => p with { Owner = Anvil.AddressOf(OwnerKey), MinCommittee = 2 });
+        _governing = await Governing.OfAsync(_rollup);
+        GovernTerminal owner = new(_rollup, await _governing.FundAsync(OwnerKey));
+        await owner.RefusedAsync($"schedule eject {Validator} {Other}", "no active validator");
+        await owner.JsonAsync($"schedule eject {Validator} {Anvil.AddressOf(_rollup.ValidatorKeys[2])}");
+
+        ScheduledChange change = Assert.Single((await _governing.StateAsync()).Scheduled);
+        await anvil.GoToAsync(change.ReadyAt);
+        await _governing.SendAsync(_governing.Execution(change));
+
+        Assert.Equal(2UL, await _rollup.NumberAsync("activeCount"));
     }
 
     [Fact]
