@@ -46,7 +46,7 @@ internal static class DeployCommand
             "Deploys a rollup's contracts on an L1, registers its validators, and writes the node's data folder. With "
             + "--config it first shows the plan and its cost and asks, and writes a backup at the end. The paying key "
             + $"comes from --keystore, {L1Options.PayerVariable} or the plan's folder. On a development chain (id "
-            + "31337 or 1337) the default periods are seconds. On any other L1 it rejects a plan that is not safe, and "
+            + "31337 or 1337) most periods are just seconds. On any other L1 it rejects a plan that is not safe, and "
             + "lists what is missing. Exit code 2: the rollup is not deployed. The same command resumes an interrupted "
             + "deployment.")
         {
