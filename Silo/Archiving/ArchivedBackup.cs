@@ -1,27 +1,39 @@
-using System.Security.Cryptography;
+using System.Collections.Immutable;
 using System.Text;
-using System.Text.Json.Nodes;
+using System.Text.Json;
 using Cloud.Deployment.Folders;
 using Cloud.Duties;
+using Cloud.Gateway.Operators;
 using Cloud.Settlement.BlobStores;
-using static System.FormattableString;
+using Cloud.Silo.Operating;
+using Cloud.Silo.Tenants;
+using Cloud.Storage;
+using Cloud.Tenants;
 
 namespace Cloud.Silo.Archiving;
 
-/// <summary>Keeps an encrypted backup in the archive, so that no disk has the only copy of a key.</summary>
+/// <summary>Keeps one encrypted backup in the archive, so that no disk has the only copy of a key.</summary>
+/// <remarks>The file never loses a key, and a folder that is behind it takes from it what it lacks.</remarks>
 /// <param name="store">The archive.</param>
 /// <param name="folder">The data folder.</param>
 /// <param name="deployment">Its rollup.</param>
-/// <param name="seal">Encrypts the whole backup, because provers and claimants get copies of the archive.</param>
-internal sealed class ArchivedBackup(ArchiveStore store, string folder, RollupDeployment deployment, PasswordSeal seal)
+/// <param name="password">Encrypts the whole backup, because provers and claimants get copies of the archive.</param>
+internal sealed class ArchivedBackup(ArchiveStore store, string folder, RollupDeployment deployment, string password)
     : IDutyService
 {
     internal const string Folder = "backups";
 
+    private const string Remedy = "Restore the node from that file. If it has no key that you need, delete it.";
+
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
+    private readonly PasswordSeal _seal = new(password);
+    private string? _name;
     private DateTime _copied;
+
+    /// <summary>Whether <see cref="RecallAsync"/> has added a validator to the folder's keys.</summary>
+    internal bool HasRecalledKeys { get; private set; }
 
     public IEnumerable<DutyLoop> Loops() =>
     [
@@ -29,6 +41,33 @@ internal sealed class ArchivedBackup(ArchiveStore store, string folder, RollupDe
             with { Alarm = NodeArchive.NotArchived },
     ];
 
+    /// <summary>Adds to the folder what the backup has and the folder lacks. Repeating it changes nothing.</summary>
+    /// <returns>The API keys that wait for a rotation because of it.</returns>
+    /// <exception cref="StorageException">The archive does not answer, or the folder cannot be written.</exception>
+    internal async Task<string[]> RecallAsync(CancellationToken token)
+    {
+        byte[]? stored = await store.WithinAsync(Patience, TimeProvider.System, ReadAsync, token).ConfigureAwait(false);
+
+        // A file that does not open must not keep the node from starting. The copying raises the alarm for it.
+        if (stored is null || TryOpen(stored) is not { } backup)
+        {
+            return [];
+        }
+
+        // A host's rollups share their password, so only the prover's key shows whose backup it is.
+        string keyFile = PathOf(RollupKeys.FileName);
+        RollupKeys keys = RollupKeys.Parse(_name!, backup.Keys, password);
+        if (keys.Prover.Address != RollupKeys.Peek(keyFile, password)!.Prover.Address)
+        {
+            return [];
+        }
+
+        HasRecalledKeys |= RollupKeys.AddValidators(keyFile, keys.Validators, password);
+        new PaymentBook(PathOf(RollupBackup.PaymentsFile)).ReplaceIfLater(backup.Payments);
+        return backup.Tenants is { } tenants ? TenantBackup.TakeNewer(PathOf(RollupBackup.TenantsFile), tenants) : [];
+    }
+
+    /// <exception cref="StorageException">The archive fails, or its file may have a key that the folder lacks.</exception>
     internal async Task CopyAsync(CancellationToken token)
     {
         DateTime changed = RollupBackup.ChangedAt(folder);
@@ -37,26 +76,80 @@ internal sealed class ArchivedBackup(ArchiveStore store, string folder, RollupDe
             return;
         }
 
-        // A restored folder, and one with other keys, get a new name, because they may lack keys of the former file.
-        byte[] backup = RollupBackup.Read(folder);
-        string rollup = Uri.EscapeDataString(new DirectoryInfo(folder).Name);
-        ulong since = RollupBackup.SignFrom(folder);
-        string name = Invariant($"{Folder}/{rollup}-{deployment.Genesis.Rollup}-{since}-{KeysOf(backup)}.backup");
-        byte[] content = BackupArchive.Seal(backup, seal);
-        await store.WithinAsync(Patience, TimeProvider.System, ended => store.WriteAsync(name, content, ended), token)
+        byte[] content = BackupArchive.Seal(RollupBackup.Read(folder), _seal);
+        byte[]? stored = await store.WithinAsync(Patience, TimeProvider.System, ReadAsync, token).ConfigureAwait(false);
+        if (stored is not null && FindLoss(Open(content), TryOpen(stored)) is { } loss)
+        {
+            throw new StorageException(
+                StorageFault.AccessDenied, store.Address, $"{_name} is not replaced, because {loss}.", Remedy);
+        }
+
+        await store.WithinAsync(Patience, TimeProvider.System, ended => store.WriteAsync(_name!, content, ended), token)
             .ConfigureAwait(false);
         _copied = changed;
     }
 
-    /// <summary>A short hash of the rollup's keys and the sponsor's, as they are stored.</summary>
-    private string KeysOf(byte[] backup)
+    private string PathOf(string name) => Path.Combine(folder, name);
+
+    /// <remarks>The name begins with that of the first data folder, by which a host's operator knows it.</remarks>
+    private async Task<byte[]?> ReadAsync(CancellationToken token)
     {
-        Dictionary<string, byte[]> files = BackupArchive.Read(
-            folder, () => new MemoryStream(backup), null, [RollupKeys.FileName], [RollupBackup.TenantsFile]);
-        JsonNode? sponsor = files.TryGetValue(RollupBackup.TenantsFile, out byte[]? tenants)
-            ? JsonNode.Parse(tenants)?["sponsor"]?["state"]?["secret"]
-            : null;
-        byte[] hash = SHA256.HashData([.. files[RollupKeys.FileName], .. Encoding.UTF8.GetBytes($"{sponsor}")]);
-        return Convert.ToHexStringLower(hash, 0, 4);
+        if (_name is null)
+        {
+            string end = $"-{deployment.Genesis.Rollup}-{deployment.Prover}.backup";
+            List<string> names = await store.ListAsync(Folder, token).ConfigureAwait(false);
+            string name = names.Where(one => one.EndsWith(end, StringComparison.Ordinal)).Min(StringComparer.Ordinal)
+                ?? Uri.EscapeDataString(new DirectoryInfo(folder).Name) + end;
+            _name = $"{Folder}/{name}";
+        }
+
+        return await store.ReadAsync(_name, BackupArchive.MaxLength, token).ConfigureAwait(false);
+    }
+
+    private string? FindLoss(Content newer, Content? older) =>
+        older is null ? "it is damaged, or has another password"
+        : RollupKeys.Includes(newer.Keys, older.Keys, password) && (older.Sponsor ?? newer.Sponsor) == newer.Sponsor
+            ? null
+        : "it has keys that the data folder lacks";
+
+    /// <exception cref="StorageException">The password does not open it, or one of its files is damaged.</exception>
+    private Content Open(byte[] backup)
+    {
+        string[] optional = [RollupBackup.PaymentsFile, RollupBackup.TenantsFile];
+        Dictionary<string, byte[]> files =
+            BackupArchive.Read(_name!, () => new MemoryStream(backup), _seal, [RollupKeys.FileName], optional);
+        try
+        {
+            return new(
+                Encoding.UTF8.GetString(files[RollupKeys.FileName]),
+                files.TryGetValue(RollupBackup.PaymentsFile, out byte[]? payments) ? PaymentBook.Decode(payments) : [],
+                files.TryGetValue(RollupBackup.TenantsFile, out byte[]? tenants)
+                    ? TenantArchive.Parse(Encoding.UTF8.GetString(tenants))
+                    : null);
+        }
+        catch (Exception damage) when (damage is JsonException or FormatException)
+        {
+            string what = $"{string.Join(" or ", optional)} is damaged.";
+            throw new StorageException(StorageFault.CorruptFile, folder, what, "Take it from a backup.", damage);
+        }
+    }
+
+    private Content? TryOpen(byte[] backup)
+    {
+        try
+        {
+            // Anybody who can write to the archive could put keys of their own into a file without the password.
+            return BackupArchive.IsSealed(backup) ? Open(backup) : null;
+        }
+        catch (StorageException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>The parts of a backup that change. <c>Keys</c> is the text of the key file.</summary>
+    private sealed record Content(string Keys, ImmutableArray<ValidatorPayment> Payments, TenantArchive? Tenants)
+    {
+        internal string? Sponsor => Tenants?.Sponsor.State.Secret;
     }
 }

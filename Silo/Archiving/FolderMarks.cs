@@ -8,7 +8,7 @@ namespace Cloud.Silo.Archiving;
 /// <param name="dataFolder">The data folder.</param>
 /// <param name="hasSignatures">Whether the folder has its slashing protection, without which a mark is void.</param>
 /// <param name="catchUp">Prepares a folder that is behind the archive. It must be durable, and bear a repeat.</param>
-internal sealed class FolderMarks(string dataFolder, bool hasSignatures, Action catchUp) : ILeaseMarks
+internal sealed class FolderMarks(string dataFolder, bool hasSignatures, Func<Task> catchUp) : ILeaseMarks
 {
     private readonly FileIdentity _lock = FileIdentity.Of(Path.Combine(dataFolder, DirectoryLock.FileName));
     private LeaseMark _mark = hasSignatures ? Read(FileOf(dataFolder)) : new LeaseMark();
@@ -22,15 +22,15 @@ internal sealed class FolderMarks(string dataFolder, bool hasSignatures, Action 
 
     public Task<LeaseMark> ReadAsync() => Task.FromResult(_mark);
 
-    public Task<LeaseMark> BeginAsync(Lease lease, LeaseMark read, bool isBehind)
+    public async Task<LeaseMark> BeginAsync(Lease lease, LeaseMark read, bool isBehind)
     {
         if (isBehind)
         {
-            catchUp();
+            await catchUp().ConfigureAwait(false);
         }
 
         Write(LeaseMark.After(lease));
-        return Task.FromResult(_mark);
+        return _mark;
     }
 
     /// <summary>The next renewal stores that.</summary>

@@ -20,6 +20,9 @@ internal sealed class HostArchive(
 {
     private ArchiveLease? _lease;
 
+    /// <summary>Null for a cluster, whose silos all have the keys, and for a password that is too short.</summary>
+    internal ArchivedBackup? Backup { get; private set; }
+
     private string Folder => options.DataFolder;
 
     private bool HasSignatures => Directory.Exists(Path.Combine(Folder, LocalProviders.Folder));
@@ -61,7 +64,10 @@ internal sealed class HostArchive(
         // A silo takes the lease once it can read its cluster's store.
         if (_lease is not null && !silo.IsClustered)
         {
-            await archive.OpenAsync(new FolderMarks(Folder, HasSignatures, CatchUp), Folder, token)
+            Backup = PasswordSeal.IsLong(options.KeyPassword)
+                ? new ArchivedBackup(store, Folder, deployment, options.KeyPassword)
+                : null;
+            await archive.OpenAsync(new FolderMarks(Folder, HasSignatures, () => CatchUpAsync(token)), Folder, token)
                 .ConfigureAwait(false);
         }
 
@@ -69,17 +75,20 @@ internal sealed class HostArchive(
     }
 
     /// <summary>Does for an old copy what <c>cloud restore</c> does. The sync brings its chain up to date.</summary>
-    private void CatchUp()
+    private async Task CatchUpAsync(CancellationToken token)
     {
         ulong from = RollupBackup.SitOut(Folder, clock.GetUtcNow());
+        string[] waiting = Backup is null ? [] : await Backup.RecallAsync(token).ConfigureAwait(false);
         if (HasSignatures)
         {
             Say(Invariant($"the data folder is an old copy, and restores itself: its keys sign from slot {from} on"));
-            if (TenantBackup.ForgetSecrets(Path.Combine(Folder, RollupBackup.TenantsFile)) is [_, ..] waiting)
-            {
-                Say("these API keys may have been deleted since the copy, and work again after "
-                    + $"POST /operator/v1/keys/ID/rotate: {string.Join(", ", waiting)}");
-            }
+            waiting = TenantBackup.ForgetSecrets(Path.Combine(Folder, RollupBackup.TenantsFile));
+        }
+
+        if (waiting.Length > 0)
+        {
+            Say("these API keys may have been deleted since the copy, and work again after "
+                + $"POST /operator/v1/keys/ID/rotate: {string.Join(", ", waiting)}");
         }
     }
 

@@ -224,13 +224,13 @@ public sealed class RollupHost : IAsyncDisposable
         Alarms = new AlarmRegistry(Clock);
         ulong l1ChainId =
             found?.L1ChainId ?? await _l1.RequireDevelopmentChainAsync(cancellationToken).ConfigureAwait(false);
-        Lazy<RollupKeys> keys = new(() => elsewhere.Open(
+        Lazy<RollupKeys> OpenKeys() => new(() => elsewhere.Open(
             l1ChainId,
             Path.Combine(_options.DataFolder, RollupKeys.FileName),
             choice.CountNewValidators(_options.Plan),
             _options.KeyPassword));
+        Lazy<RollupKeys> keys = OpenKeys();
         NodeRole role = choice.Choose(keys, elsewhere);
-        await role.CheckKeysAsync(start, found, _l1.IsDown ? null : L1Client, cancellationToken).ConfigureAwait(false);
         Deployment = found is null
             ? await _l1.DeployAsync(keys.Value, elsewhere.Prover, silo.LongestRest, cancellationToken)
                 .ConfigureAwait(false)
@@ -253,6 +253,13 @@ public sealed class RollupHost : IAsyncDisposable
         HostArchive archive = new(_options, silo, Deployment, Clock);
         Own(archive.DisposeAsync);
         _archive = await archive.OpenAsync(role.Signs, Alarms, cancellationToken).ConfigureAwait(false);
+        if (archive.Backup is { } backup)
+        {
+            builder.Services.AddDuties(_ => backup);
+            role = backup.HasRecalledKeys ? choice.Choose(OpenKeys(), elsewhere) : role;
+        }
+
+        await role.CheckKeysAsync(start, found, _l1.IsDown ? null : L1Client, cancellationToken).ConfigureAwait(false);
         await OpenNodeAsync(builder.Services, silo, role, elsewhere.Prover, found is null, cancellationToken)
             .ConfigureAwait(false);
         await StartHostAsync(builder, silo, cancellationToken).ConfigureAwait(false);
@@ -343,12 +350,6 @@ public sealed class RollupHost : IAsyncDisposable
                 all.GetRequiredService<RollupL1>().Watcher,
                 () => !archive.IsAway && Node.Parts.IsPublisher(all)(),
                 Alarms)]);
-        }
-
-        // Each silo of a cluster has the keys, and its database has the rest.
-        if (role.Signs && !silo.IsClustered && _archive is not null && PasswordSeal.IsLong(_options.KeyPassword))
-        {
-            services.AddDuties(_ => new ArchivedBackup(_archive.Store, folder, Deployment, new(_options.KeyPassword)));
         }
 
         if (incidents is not null)

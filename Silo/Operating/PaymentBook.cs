@@ -80,6 +80,16 @@ internal sealed class PaymentBook
         }
     }
 
+    /// <summary>Takes another copy of the book, if that has a later payment.</summary>
+    internal void ReplaceIfLater(ImmutableArray<ValidatorPayment> copy)
+    {
+        DateTimeOffset last = _payments.Select(static own => own.At).DefaultIfEmpty().Max();
+        if (copy.Any(other => other.At > last))
+        {
+            Replace(Encode(copy));
+        }
+    }
+
     internal static byte[] Encode(ImmutableArray<ValidatorPayment> payments) =>
         JsonSerializer.SerializeToUtf8Bytes(payments.Select(Line.Of).ToArray());
 

@@ -59,25 +59,48 @@ internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistr
     /// </summary>
     /// <returns>The names of those keys.</returns>
     /// <exception cref="StorageException">The file is damaged, or cannot be written.</exception>
-    public static string[] ForgetSecrets(string file)
+    public static string[] ForgetSecrets(string file) => Load(file) is { } archive ? WriteRestored(file, archive) : [];
+
+    /// <summary>Takes into the file each part that is newer in another copy. Its keys count as restored ones.</summary>
+    /// <returns>The names of the keys that wait for a rotation because of that.</returns>
+    /// <exception cref="StorageException">The file is damaged, or cannot be written.</exception>
+    public static string[] TakeNewer(string file, TenantArchive other)
     {
-        if (Load(file) is not { Config.State: var config } archive)
+        if (Load(file) is not { } own)
         {
-            return [];
+            return WriteRestored(file, other);
         }
 
-        // Nobody knows a secret with such a hash.
-        config = config with
+        TenantArchive merged = (other.Queue.Version > own.Queue.Version ? other : own) with
         {
-            Keys = [.. config.Keys.Select(static key =>
-                IsPrivileged(key) ? key with { Hash = KeyCache.HashOf(KeyCache.NewSecret()) } : key)],
+            Config = own.Config,
+            SealedHooks = own.SealedHooks,
+            Usage = Newer(own.Usage, other.Usage),
+            Audit = Newer(own.Audit, other.Audit),
+            Books = Newer(own.Books, other.Books),
+
+            // A sponsor's key holds money, so none replaces another.
+            Sponsor = own.Sponsor.State.Secret is { } secret && secret != other.Sponsor.State.Secret
+                ? own.Sponsor
+                : Newer(own.Sponsor, other.Sponsor),
         };
 
-        // The grains of an old copy may be a few changes ahead of its file, which must win all the same.
-        Write(file, archive with { Config = new(archive.Config.Version + ChangesAhead, config) });
-        return [.. config.Keys.Where(IsPrivileged).Select(static key => key.Id)];
+        // Each restore has added ChangesAhead to the version, so the remainder counts the real changes.
+        long missed = (other.Config.Version % ChangesAhead) - (own.Config.Version % ChangesAhead);
+        if (missed > 0)
+        {
+            return WriteRestored(file, merged with
+            {
+                Config = other.Config with { Version = own.Config.Version + missed },
+                SealedHooks = other.SealedHooks,
+            });
+        }
 
-        static bool IsPrivileged(ApiKey key) => (key.Scopes & ~ApiScope.Rpc) != 0;
+        Write(file, merged);
+        return [];
+
+        static TenantArchive.Copy<T> Newer<T>(TenantArchive.Copy<T> one, TenantArchive.Copy<T> another)
+            where T : class, ITenantState<T> => another.Version > one.Version ? another : one;
     }
 
     /// <inheritdoc/>
@@ -112,6 +135,22 @@ internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistr
             });
             Report(Time.GetElapsedTime(copiedAt) >= Interval ? failure : null);
         }
+    }
+
+    private static string[] WriteRestored(string file, TenantArchive archive)
+    {
+        // Nobody knows a secret with such a hash.
+        TenantConfig config = archive.Config.State with
+        {
+            Keys = [.. archive.Config.State.Keys.Select(static key =>
+                IsPrivileged(key) ? key with { Hash = KeyCache.HashOf(KeyCache.NewSecret()) } : key)],
+        };
+
+        // The grains of an old copy may be a few changes ahead of its file, which must win all the same.
+        Write(file, archive with { Config = new(archive.Config.Version + ChangesAhead, config) });
+        return [.. config.Keys.Where(IsPrivileged).Select(static key => key.Id)];
+
+        static bool IsPrivileged(ApiKey key) => (key.Scopes & ~ApiScope.Rpc) != 0;
     }
 
     private static void Write(string file, TenantArchive archive) =>

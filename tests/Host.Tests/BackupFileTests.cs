@@ -3,10 +3,7 @@ using Cloud.Deployment.Folders;
 using Cloud.Harness;
 using Cloud.Host.Fleet;
 using Cloud.Host.Tests.Fleet;
-using Cloud.Settlement.BlobStores;
-using Cloud.Silo.Archiving;
 using Cloud.Silo.Tenants;
-using Cloud.Storage;
 using Cloud.Tenants;
 using Cloud.Testing.L1;
 
@@ -45,39 +42,6 @@ public sealed class BackupFileTests : IDisposable
 
         File.WriteAllText(Backup, "no backup, such as a keystore");
         Assert.Equal(2, await BackUpAsync(bakery, password));
-    }
-
-    [Fact]
-    public async Task The_archives_backup_follows_changes_opens_only_with_the_password_and_outlasts_a_restore()
-    {
-        const string Password = "a long sentence";
-        string bakery = FleetListTests.Store(Path.Combine(_folder, "bakery"), 1, 7357);
-        string backups = Path.Combine(_folder, "archive", ArchivedBackup.Folder);
-        ArchivedBackup copier = CopierOf(bakery);
-        await copier.CopyAsync(_token);
-        string payments = Path.Combine(bakery, RollupBackup.PaymentsFile);
-        await File.WriteAllTextAsync(payments, "[]", _token);
-        File.SetLastWriteTimeUtc(payments, DateTime.UnixEpoch.AddYears(100));
-        await copier.CopyAsync(_token);
-
-        string file = Assert.Single(Directory.GetFiles(backups));
-        string restored = Path.Combine(_folder, "elsewhere", "bakery");
-        DateTimeOffset later = RollupDeployment.Load(bakery)!.Genesis.Timing.Genesis.AddDays(1);
-        StorageException refusal =
-            Assert.Throws<StorageException>(() => RollupBackup.Restore(file, restored, later, [], "another"));
-        Assert.Contains("cannot be decrypted", refusal.Rule, StringComparison.Ordinal);
-        RollupBackup.Restore(file, restored, later, [], Password);
-        Assert.True(File.Exists(Path.Combine(restored, RollupBackup.PaymentsFile)));
-
-        await CopierOf(restored).CopyAsync(_token);
-        Assert.Equal(2, Directory.GetFiles(backups).Length);
-
-        await File.WriteAllTextAsync(Path.Combine(bakery, RollupKeys.FileName), "{", _token);
-        await CopierOf(bakery).CopyAsync(_token);
-        Assert.Equal(3, Directory.GetFiles(backups).Length);
-
-        ArchivedBackup CopierOf(string folder) => new(
-            new FolderStore(Path.Combine(_folder, "archive")), folder, RollupDeployment.Load(folder)!, new(Password));
     }
 
     [Fact]

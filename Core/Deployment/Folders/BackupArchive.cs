@@ -13,8 +13,8 @@ internal static class BackupArchive
 {
     private const string Remedy = "Name a file that cloud backup has written, as tar.gz, tar or zip.";
 
-    // In bytes, of the archive and of what it unpacks to. A backup has some kilobytes.
-    private const long MaxLength = 64 << 20;
+    /// <summary>In bytes, of the archive and of what it unpacks to. A backup has some kilobytes.</summary>
+    internal const int MaxLength = 64 << 20;
 
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
     {
@@ -32,6 +32,9 @@ internal static class BackupArchive
     public static byte[] Seal(byte[] backup, PasswordSeal seal) =>
         JsonSerializer.SerializeToUtf8Bytes(seal.Seal(backup), Json);
 
+    /// <summary>Whether a backup is encrypted as a whole.</summary>
+    public static bool IsSealed(ReadOnlySpan<byte> backup) => backup.StartsWith(SealedMagic);
+
     /// <summary>Reads the files of the one folder in the archive that has all required ones.</summary>
     /// <param name="file">A tar file, with or without gzip, or a zip file.</param>
     /// <param name="password">Opens one that is encrypted; null for none.</param>
@@ -41,11 +44,11 @@ internal static class BackupArchive
     /// <exception cref="StorageException">The file is damaged, or holds no backup or several.</exception>
     public static Dictionary<string, byte[]> Read(
         string file, string? password, string[] required, params string[] optional) =>
-        Read(file, () => File.OpenRead(file), password, required, optional);
+        Read(file, () => File.OpenRead(file), new PasswordSeal(password ?? ""), required, optional);
 
     /// <summary>The same for an archive that is not in its file yet.</summary>
     public static Dictionary<string, byte[]> Read(
-        string file, Func<Stream> open, string? password, string[] required, string[] optional)
+        string file, Func<Stream> open, PasswordSeal seal, string[] required, string[] optional)
     {
         Dictionary<string, Dictionary<string, byte[]>> folders = [];
         long total = 0;
@@ -78,7 +81,7 @@ internal static class BackupArchive
                 $"The archive holds {complete.Length} rollups, such as in '{complete[0]}/' and '{complete[1]}/'.",
                 "Pack the files of one rollup alone.");
 
-        byte[] Open(PasswordSeal.Box box) => new PasswordSeal(password ?? "").Open(box, file, "The backup");
+        byte[] Open(PasswordSeal.Box box) => seal.Open(box, file, "The backup");
 
         void Add(string path, long length, Stream content)
         {

@@ -34,7 +34,8 @@ internal sealed class PasswordSeal(string password)
     /// <exception cref="StorageException">The password does not open it, or it is damaged.</exception>
     internal byte[] Open(Box box, string file, string what)
     {
-        if (KeystoreFile.Decrypt(box.Keystore, password, out byte[] key) is KeyResult.Refused refused)
+        byte[]? key = _key?.Keystore == box.Keystore ? _key?.Key : null;
+        if (key is null && KeystoreFile.Decrypt(box.Keystore, password, out key) is KeyResult.Refused refused)
         {
             throw new StorageException(
                 StorageFault.AccessDenied,

@@ -181,8 +181,8 @@ public static class RollupBackup
             return $"It may have keys that the new backup lacks. {unread.Rule}";
         }
 
-        string KeysIn(Func<Stream> open) =>
-            Encoding.UTF8.GetString(BackupArchive.Read(file, open, password, Files, [])[RollupKeys.FileName]);
+        string KeysIn(Func<Stream> open) => Encoding.UTF8.GetString(
+            BackupArchive.Read(file, open, new PasswordSeal(password ?? ""), Files, [])[RollupKeys.FileName]);
     }
 
     private static ulong WriteSignFrom(string dataFolder, ConsensusTiming timing, DateTimeOffset now, ulong atLeast)

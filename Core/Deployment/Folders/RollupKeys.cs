@@ -150,22 +150,26 @@ public sealed class RollupKeys
     /// <param name="password">What opens the file; null or empty for one that lies open.</param>
     /// <returns>False where the file has the key already.</returns>
     /// <exception cref="StorageException">The file cannot be read or written, holds no keys, or is sealed with another password.</exception>
-    public static bool AddValidator(string file, byte[] validator, string? password = null)
-    {
-        return Guard(file, () =>
-        {
-            JsonNode found = JsonNode.Parse(DurableFile.Read(file))!;
-            JsonNode keys = found[Keystore] is null ? found : Open(file, found, password);
-            if (Read(keys).Validators.Any(known => known.AsSpan().SequenceEqual(validator)))
-            {
-                return false;
-            }
+    public static bool AddValidator(string file, byte[] validator, string? password = null) =>
+        AddValidators(file, [validator], password);
 
-            keys["validators"]!.AsArray().Add(Hex.Encode(validator));
-            DurableFile.Write(file, JsonSerializer.SerializeToUtf8Bytes(found[Keystore] is null ? keys : Seal(keys, OrEmptyLine(password))), isPrivate: true);
-            return true;
-        });
-    }
+    /// <summary>The same for several. False if the file has them all.</summary>
+    internal static bool AddValidators(string file, IEnumerable<byte[]> more, string? password) => Guard(file, () =>
+    {
+        JsonNode found = JsonNode.Parse(DurableFile.Read(file))!;
+        JsonNode keys = found[Keystore] is null ? found : Open(file, found, password);
+        string[] added = [.. more.Select(TextOf).Except(Read(keys).Validators.Select(TextOf))];
+        if (added.Length > 0)
+        {
+            Array.ForEach(added, keys["validators"]!.AsArray().Add);
+            JsonNode kept = found[Keystore] is null ? keys : Seal(keys, OrEmptyLine(password));
+            DurableFile.Write(file, JsonSerializer.SerializeToUtf8Bytes(kept), isPrivate: true);
+        }
+
+        return added.Length > 0;
+
+        static string TextOf(byte[] key) => Hex.Encode(key);
+    });
 
     /// <summary>The same with keys that are kept elsewhere.</summary>
     /// <param name="publisher">Pays for checkpoints; null for the file's.</param>
@@ -215,7 +219,9 @@ public sealed class RollupKeys
         }
     }
 
-    private static RollupKeys Parse(string file, string text, string? password) => Guard(file, () =>
+    /// <summary>Reads the text of a key file.</summary>
+    /// <exception cref="StorageException">It is damaged, or the password does not open it.</exception>
+    internal static RollupKeys Parse(string file, string text, string? password) => Guard(file, () =>
     {
         JsonNode found = JsonNode.Parse(text)!;
         return Read(found[Keystore] is null ? found : Open(file, found, password));

@@ -178,7 +178,11 @@ public sealed class ArchiveTests(ArchiveServers servers) : IClassFixture<Archive
         string folder = Path.Combine(_folder, name);
         using DirectoryLock held = DirectoryLock.Take(folder);
         _leases.Add(new(store, "node/lease.json", Period, _time, static _ => { }));
-        FolderMarks marks = new(folder, hasSignatures: true, () => _caughtUp.Add(name));
+        FolderMarks marks = new(folder, hasSignatures: true, () =>
+        {
+            _caughtUp.Add(name);
+            return Task.CompletedTask;
+        });
         await _leases[^1].TakeAsync(marks, FolderMarks.HasUsedArchive(folder), Token);
         return _leases[^1];
     }

@@ -85,6 +85,9 @@ public sealed class LostNodeTests : IAsyncLifetime, IDisposable
 
         // The node starts from an hour-old copy. Only L1 runs in that hour, which saves CPU.
         string old = await CopyAsync("old");
+        string keyFile = Path.Combine(Data, RollupKeys.FileName);
+        byte[] laterKey = RollupKeys.CreateKey();
+        RollupKeys.AddValidator(keyFile, laterKey, Password);
         _secondProver!.Kill();
         await PassAsync(TimeSpan.FromHours(1));
         await StartWithProversAsync(0);
@@ -98,6 +101,7 @@ public sealed class LostNodeTests : IAsyncLifetime, IDisposable
         await PassAsync(TimeSpan.FromMinutes(1));
         Assert.True(RunningProgram.Send(_safe.L1.ProcessId, UnixSignal.Continue));
         await _node!.StartedAsync();
+        Assert.Equal(laterKey, RollupKeys.Peek(keyFile, Password)!.Validators[^1]);
         await UntilProvenAsync();
 
         // A second copy starts beside it.

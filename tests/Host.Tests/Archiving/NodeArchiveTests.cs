@@ -69,7 +69,8 @@ public sealed class NodeArchiveTests : IDisposable
         using DirectoryLock held = DirectoryLock.Take(data);
         _leases.Add(new(store, "node/lease.json", Slot, TimeProvider.System, static _ => { }));
         NodeArchive archive = new(store, "node", Slot, new(Path.Combine(data, "blobs")), _leases[^1], _alarms);
-        await archive.OpenAsync(new FolderMarks(data, hasSignatures: true, static () => { }), data, Token);
+        FolderMarks marks = new(data, hasSignatures: true, static () => Task.CompletedTask);
+        await archive.OpenAsync(marks, data, Token);
         return archive;
     }
 }
