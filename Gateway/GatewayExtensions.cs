@@ -57,6 +57,7 @@ public static class GatewayExtensions
         AddSink<TransactionWaiters>(services);
         services.AddSingleton(static provider => new PushWriter(provider.GetRequiredService<PushOptions>().MaxQueuedBytes));
         AddSink<SubscriptionHub>(services);
+        AddSink<BrokenPromisePushes>(services);
         AddSink<PositionGate>(services);
         services.AddDuties<EventPump>();
         services.AddSingleton<FlashblockFeed>();

@@ -36,6 +36,7 @@ internal sealed class SubscriptionMethods(SubscriptionHub hub, RpcOptions option
         "newFlashblocks" => SubscriptionKind.Flashblocks,
         "newFlashblockTransactions" => SubscriptionKind.FlashblockTransactions,
         "pendingLogs" => SubscriptionKind.PendingLogs,
+        "brokenPromises" => SubscriptionKind.BrokenPromises,
         "transactionReceipts" => SubscriptionKind.Receipts,
         "syncing" => SubscriptionKind.Syncing,
         _ => null,

@@ -25,8 +25,9 @@ internal sealed partial class EventPump(ReplicaNode node, IEnumerable<INodeEvent
     public IEnumerable<DutyLoop> Loops() =>
         [new EventCursor(node, time, Handle, Skip) { IsWanted = IsWanted, After = node.Events.Newest }.Loop(Name)];
 
-    /// <summary>Of statuses only a drop concerns a sink: the others are the status book's.</summary>
-    private static bool IsPushed(ReplicaEvent nodeEvent) => nodeEvent is not ReplicaEvent.StatusChanged { Change.Status: not TransactionStatus.Dropped };
+    /// <summary>Of statuses only a drop or a break concerns a sink: the others are the status book's.</summary>
+    private static bool IsPushed(ReplicaEvent nodeEvent) =>
+        nodeEvent is not ReplicaEvent.StatusChanged { Change: { Status: not TransactionStatus.Dropped, Broken: null } };
 
     private void Handle(ReplicaEvent nodeEvent)
     {

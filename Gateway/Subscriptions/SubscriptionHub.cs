@@ -66,10 +66,14 @@ internal sealed class SubscriptionHub(
             case ReplicaEvent.FlashblockShown shown:
                 PushFlashblock(shown.Pending, _cadence.EndsFrame(shown.Flashblock.Payload));
                 break;
+            case ReplicaEvent.FlashblocksWithdrawn { Block: { } withdrawn }:
+                Post(SubscriptionKind.PendingLogs, BlockJson.ViewOf(withdrawn), isRemoved: true);
+                break;
             case ReplicaEvent.TipMoved moved:
                 foreach (ExecutedBlock removed in moved.Removed)
                 {
                     Post(SubscriptionKind.Logs, BlockJson.ViewOf(removed), isRemoved: true);
+                    Post(SubscriptionKind.PendingLogs, BlockJson.ViewOf(removed), isRemoved: true);
                 }
 
                 foreach (ExecutedBlock added in moved.Added)
@@ -81,6 +85,13 @@ internal sealed class SubscriptionHub(
             default:
                 break;
         }
+    }
+
+    /// <summary>Pushes what another sink of the same pump has to say about an event.</summary>
+    public void Push(SubscriptionKind kind, ReplicaEvent about, Action<Utf8JsonWriter> write)
+    {
+        _sequence = about.Sequence;
+        Push(kind, write);
     }
 
     /// <inheritdoc/>

@@ -18,8 +18,11 @@ internal enum SubscriptionKind
     /// <summary><c>newFlashblockTransactions</c>: the transactions of each flashblock, one by one.</summary>
     FlashblockTransactions,
 
-    /// <summary><c>pendingLogs</c>: the logs of each flashblock, one by one.</summary>
+    /// <summary><c>pendingLogs</c>: the logs of each flashblock, one by one, and those taken back.</summary>
     PendingLogs,
+
+    /// <summary><c>brokenPromises</c>: each transaction that loses a status, with the reason.</summary>
+    BrokenPromises,
 
     /// <summary><c>transactionReceipts</c>: the receipts of each sealed block.</summary>
     Receipts,

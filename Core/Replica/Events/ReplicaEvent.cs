@@ -55,7 +55,11 @@ public abstract record ReplicaEvent
     /// <param name="Chunk">Index of the chunk in the slot.</param>
     /// <param name="BlockNumber">Height.</param>
     /// <param name="Flashblocks">How many flashblocks are withdrawn.</param>
-    public sealed record FlashblocksWithdrawn(ulong Slot, uint Chunk, ulong BlockNumber, int Flashblocks) : ReplicaEvent;
+    public sealed record FlashblocksWithdrawn(ulong Slot, uint Chunk, ulong BlockNumber, int Flashblocks) : ReplicaEvent
+    {
+        /// <summary>The chunk as far as it was shown.</summary>
+        internal PendingBlock? Block { get; init; }
+    }
 
     /// <summary>Flashblocks of the newest chunk cannot be had: the newest sealed block is the pending one for readers.</summary>
     /// <param name="Slot">The slot.</param>

@@ -175,7 +175,8 @@ public sealed class ReplicaEvents
     private static long BytesOf(ReplicaEvent kept) => kept switch
     {
         ReplicaEvent.TransactionAccepted accepted => accepted.Transaction.Raw.Length,
-        ReplicaEvent.FlashblockShown shown => BytesOfNewest(shown.Pending),
+        ReplicaEvent.FlashblockShown shown => BytesOf(shown.Pending, shown.Pending.FirstNew, ^1),
+        ReplicaEvent.FlashblocksWithdrawn { Block: { } withdrawn } => BytesOf(withdrawn, 0, 0),
         ReplicaEvent.ChunkExecuted executed => BytesOf(executed.Block),
         ReplicaEvent.TipMoved moved => moved.Added.Sum(BytesOf) + moved.Removed.Sum(BytesOf),
         _ => 0,
@@ -183,11 +184,12 @@ public sealed class ReplicaEvents
 
     private static long BytesOf(ExecutedBlock block) => block.Bytes.Kept + block.Bytes.LongLogs;
 
-    private static long BytesOfNewest(PendingBlock pending)
+    private static long BytesOf(PendingBlock pending, int first, Index firstChanges)
     {
-        int first = pending.FirstNew;
         (long kept, long logs) = HeldBytes.Of(
-            pending.Transactions.AsSpan(first..), pending.Receipts.AsSpan(first..), pending.Changes.AsSpan(^1..));
+            pending.Transactions.AsSpan(first..),
+            pending.Receipts.AsSpan(first..),
+            pending.Changes.AsSpan(firstChanges..));
         return kept + logs;
     }
 

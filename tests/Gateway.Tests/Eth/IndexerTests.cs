@@ -66,6 +66,38 @@ public sealed class IndexerTests
         Same(new { from = "0x0", to = "0x5" }, balance.GetProperty("*"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Subscribers_learn_of_a_broken_promise_and_its_pending_logs_are_taken_back(bool isSealed)
+    {
+        await using StatusChain chain = await StatusChain.StartAsync();
+        await using TestSocket socket = await TestSocket.OpenAsync(chain.Address);
+        string logs = await socket.SubscribeAsync("pendingLogs", new { });
+        string broken = await socket.SubscribeAsync("brokenPromises");
+        Hash256 sent = await chain.SendAsync(chain.Transfer(
+            0, 0, gas: 100_000, value: 0, data: Convert.FromHexString(Contracts.Logger), creates: true));
+        await chain.FlashblockAsync();
+        await (isSealed ? chain.SealAsync() : chain.AbandonAsync());
+        Assert.Equal(($"{sent}", false), Summary(await socket.NextAsync(logs)));
+
+        // Its slot never gets to L1, and a later one builds the same height.
+        chain.Manual!.Advance(TimeSpan.FromSeconds(60));
+        await chain.L1BlockAsync();
+        await chain.FlashblockAsync();
+
+        Assert.Equal(($"{sent}", true), Summary(await socket.NextAsync(logs)));
+        JsonElement pushed = await socket.NextAsync(broken);
+        JsonElement report = (await chain.GetUntilAsync(
+                $"/api/v1/transactions/{sent}", static status => status.GetProperty("broken").GetArrayLength() > 0))
+            .GetProperty("broken")[0];
+        Assert.Equal($"{sent}", pushed.GetProperty("transaction").GetString());
+        Assert.True(JsonElement.DeepEquals(report.GetProperty("reason"), pushed.GetProperty("reason")));
+
+        static (string, bool) Summary(JsonElement log) =>
+            (log.GetProperty("transactionHash").GetString()!, log.GetProperty("removed").GetBoolean());
+    }
+
     [Fact]
     public async Task A_reorganisation_removes_logs_before_they_come_again_in_filters_and_subscriptions_alike()
     {

@@ -256,6 +256,13 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
         await UntilAsync(() => Node.View.Latest.Number >= number, () => $"not adopted: {adopted}");
     }
 
+    /// <summary>Moves the clock to the chunk's end, and never signs the chunk.</summary>
+    public async Task AbandonAsync()
+    {
+        await DriveAsync(() => _building!.IsCompleted);
+        _building = null;
+    }
+
     private int ChunksPerSlot => (int)(Genesis.Timing.Slot / Genesis.Timing.Chunk);
 
     private DateTimeOffset Deadline => Node.Timetable.Consensus.FrameStart(_slot) + (Genesis.Timing.Chunk * (_index + 1));
