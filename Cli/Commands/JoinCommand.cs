@@ -185,7 +185,7 @@ internal sealed class JoinCommand(Terminal terminal)
         terminal.Say(adopted.Caveat ?? "L1 confirms the rollup's rules.");
         terminal.Say($"Next:  {Launcher.Node} --follow URL --data {folder} --l1 L1");
         terminal.Say("Stop it once cloud doctor finds it ready, so that your first seat does not wait for a sync.");
-        terminal.Say($"Then:  {Launcher.Cli} validator register --data {folder} --l1 L1");
+        terminal.Say($"Then:  {Launcher.Cli} validator register --data {folder} --l1 L1 --withdrawer ADDRESS");
         terminal.Say($"       {Launcher.Node} --join URL --data {folder} --l1 L1");
     }
 

@@ -30,7 +30,12 @@ internal static class ValidatorCommand
         Options options = new();
         Option<FileInfo?> key = new("--key") { Description = "Keystore file with the validator's key (default: a new key)" };
         SignerOptions signer = new();
-        Option<Address?> withdrawer = new("--withdrawer") { Description = "Account that can start the exit and gets the stake back (default: the paying account)", CustomParser = OptionValues.Receiver };
+        Option<Address?> withdrawer = new("--withdrawer")
+        {
+            Description = "Account that can start the exit and gets the stake back. Required on a public L1 "
+                + "(default on a development chain: the paying account)",
+            CustomParser = OptionValues.Receiver,
+        };
         Command command = new(
             "register",
             $"Registers a validator: stores its key in the data folder and pays the stake on L1. It joins the set in the next epoch, and signs after the node restarts. The paying key comes from --keystore or {L1Options.PayerVariable}. Exit code 1: L1 rejected it; 2: nothing was paid.")

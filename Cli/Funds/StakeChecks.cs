@@ -1,6 +1,7 @@
 using Cloud.L1.Bindings;
 using Cloud.L1.Keys;
 using Cloud.Protocol.Primitives;
+using Cloud.Silo.Rollups;
 
 namespace Cloud.Cli.Funds;
 
@@ -10,12 +11,20 @@ internal static class StakeChecks
     /// <summary>Checks that the chain runs, that the payer has the stake, and that the stake can come back.</summary>
     /// <param name="rollup">The rollup.</param>
     /// <param name="payer">Who pays.</param>
-    /// <param name="withdrawer">Who is to get the stake back; null for the payer.</param>
+    /// <param name="withdrawer">Who is to get the stake back; null for the payer, on a development chain.</param>
     /// <param name="time">The clock.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public static async Task<Refusal?> CheckAsync(
         RollupOnL1 rollup, IL1Signer payer, Address? withdrawer, TimeProvider time, CancellationToken cancellationToken)
     {
+        // The payer's key is on the node's machine now, and a withdrawer can never be changed.
+        if (withdrawer is null && !RollupPlan.IsDevelopmentChain(rollup.L1ChainId))
+        {
+            return new Refusal(
+                "on a public L1 you must name who gets the stake back",
+                "nothing was sent; give --withdrawer an account of yours whose key is not on the node's machine");
+        }
+
         UInt256 stake = await rollup.L1.ReadAsync(rollup.Address, RollupAbi.RequiredStake, cancellationToken)
             .ConfigureAwait(false);
         if ((await rollup.CheckRunsAsync(cancellationToken).ConfigureAwait(false)

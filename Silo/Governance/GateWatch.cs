@@ -46,8 +46,7 @@ internal sealed class GateWatch(
             open =
             [
                 .. await RunningGate.ReadAsync(l1, state, own, token),
-                .. await RunningGate.ReadTipsAsync(l1, rollup, token),
-                .. RunningGate.CheckIncome(state, rollup.Owner, rollup.FeeRecipient),
+                .. await RunningGate.ReadTipsAsync(l1, rollup, state.Owner, token),
             ];
         }
         catch (IOException)

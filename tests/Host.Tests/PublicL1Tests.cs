@@ -242,7 +242,7 @@ public sealed class PublicL1Tests : IAsyncLifetime
         (string[] Words, string Cause)[] refusals =
         [
             (["backup", backup], PasswordVariable),
-            (["validator", "register"], PasswordVariable),
+            (["validator", "register", "--withdrawer", $"{Owner.Address}"], PasswordVariable),
             (["deposit", "1", "--no-wait", "--url", $"http://127.0.0.1:{SiloPorts.FindFree()}"], "no deposit backs"),
         ];
         foreach ((string[] words, string cause) in refusals)

@@ -105,8 +105,8 @@ public sealed class SafeRollupTests : IAsyncLifetime
         await _safe.L1.AskAsync("anvil_setCode", [$"{Owner.Address}", "0x00"], _token);
         await _safe.OutputAsync([.. _safe.Deploy, "--committee", "1", .. Timing]);
         Assert.Equal(VaultContract.Address, Deployment.FeeRecipient);
-        Assert.Single(
-            await RunningGate.ReadTipsAsync(_safe.L1.Client, Deployment with { FeeRecipient = null }, _token));
+        RollupDeployment older = Deployment with { FeeRecipient = null };
+        Assert.Single(await RunningGate.ReadTipsAsync(_safe.L1.Client, older, Owner.Address, _token));
         Assert.Empty(await RunningGate.ReadAsync(_safe.L1.Client, await ReadGovernanceAsync(), OwnKeys.None, _token));
 
         // A cluster's process does not begin to speak with a database that it cannot authenticate.
@@ -159,8 +159,11 @@ public sealed class SafeRollupTests : IAsyncLifetime
         Assert.Equal(1_000_000_000_000_000_000UL, await _safe.BalanceAsync(keys.Prover.Address));
         Assert.Equal([other.Address], Deployment.Genesis.Validators.Except(Deployment.FoundersValidators));
         await RunBothOperatorsAsync(signer, remote, other);
-        await _safe.OutputAsync("validator", "register", "--data", _safe.Data);
-        (code, _, string refusal) = await _safe.CloudAsync("validator", "register", "--data", _safe.Data);
+        string[] register = ["validator", "register", "--data", _safe.Data, "--withdrawer", $"{Owner.Address}"];
+        (code, _, string refusal) = await _safe.CloudAsync(register[..^2]);
+        Assert.True(code == 2 && refusal.Contains("--withdrawer", StringComparison.Ordinal), refusal);
+        await _safe.OutputAsync(register);
+        (code, _, refusal) = await _safe.CloudAsync(register);
         Assert.True(code != 0 && refusal.Contains("seat", StringComparison.Ordinal), refusal);
     }
 

@@ -278,8 +278,8 @@ internal static partial class RollupFields
         Of<Address>(
             "feeRecipient",
             FieldForm.Account,
-            "Who gets the tips on the L2 and the treasury's surplus on L1 (default: --owner; without it the proposer "
-            + "and the payer)",
+            "Who gets the tips on the L2 and the treasury's surplus on L1 (default: --owner, who on a public L1 gets "
+            + "the tips with that surplus; without an owner, the proposer and the payer)",
             static (plan, recipient) => plan with { FeeRecipient = recipient }),
         Of<UInt256>(
             "keyFunds",

@@ -35,6 +35,12 @@ public static class ChangeRules
             GovernedChange.SetStandby { Provers: { } provers } => Check(provers),
             GovernedChange.SetTerm { Term: RollupTerm.ChallengePeriod } term => CheckChallenge(term.Value, state),
             GovernedChange.SetFork fork => Check(fork.Fork, state),
+
+            // The governor executes a handover only after all other changes, so the recipient changes first.
+            GovernedChange.SetOwner { Owner.IsZero: false } when state.Treasury?.Recipient == state.Owner
+                && !state.Pending.Any(static one => one.Changes is [GovernedChange.SetRecipient]) =>
+                ($"the treasury's surplus would go on to the present owner {state.Owner} after the handover",
+                    "first run cloud govern schedule recipient with the account that is to get it, also if that stays"),
             GovernedChange.OfTreasury when state.Treasury is null =>
                 ("this rollup has no treasury", "a treasury needs a new deployment"),
 

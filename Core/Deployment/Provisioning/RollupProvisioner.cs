@@ -3,7 +3,6 @@ using Cloud.Bridge.Withdrawals;
 using Cloud.Deployment.Fees;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
-using Cloud.Deployment.Plans;
 using Cloud.Execution.Processing;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
@@ -139,18 +138,9 @@ public sealed class RollupProvisioner
             return refusal;
         }
 
-        // A contract of L1 does not exist on L2, so its tips reach it through the vault and the treasury.
-        Address? tipsTo = plan.FeeRecipient;
-        try
-        {
-            tipsTo ??= await GuardingParties.IsContractAsync(_client, _l1ChainId, plan.Owner, cancellationToken)
-                .ConfigureAwait(false) == true ? VaultContract.Address : null;
-        }
-        catch (IOException failure)
-        {
-            return new ProvisioningOutcome.Failed(failure.Message, "Check that L1 can be reached, then try again.");
-        }
-
+        // Tips that pass the vault and the treasury reach a contract of L1 too, and follow a change of the recipient.
+        Address? tipsTo =
+            plan.FeeRecipient ?? (RollupPlan.IsDevelopmentChain(_l1ChainId) ? null : VaultContract.Address);
         if (DeploymentRecord.Load(dataFolder) is { } record)
         {
             ResumeCheck check = new(_client, dataFolder, record);

@@ -43,46 +43,21 @@ internal static class RunningGate
         ];
     }
 
-    /// <summary>The point of a rollup that gives its tips to an owner that does not exist on L2.</summary>
+    /// <summary>The point of a rollup whose tips go to its first owner, who is replaced or not on L2.</summary>
     /// <exception cref="IOException">L1 does not answer.</exception>
     internal static async Task<OpenPoint[]> ReadTipsAsync(
-        IL1Client l1, RollupDeployment rollup, CancellationToken token) =>
-        rollup.FeeRecipient is null
-        && await GuardingParties.IsContractAsync(l1, rollup.L1ChainId, rollup.Owner, token)
-            .ConfigureAwait(false) == true
-            ? [new(
-                "fee-recipient",
-                $"The tips go to {rollup.Owner} on L2, but that owner is a contract of L1.",
-                "Give --fee-recipient.",
-                "the field feeRecipient in rollup.json, and a restart")]
-            : [];
-
-    /// <summary>The points of a rollup whose income still goes to its first owner, who has been replaced.</summary>
-    internal static IEnumerable<OpenPoint> CheckIncome(GovernanceState state, Address? firstOwner, Address? tipsTo)
+        IL1Client l1, RollupDeployment rollup, Address owner, CancellationToken token)
     {
-        if (firstOwner is not { } former || state.Owner.IsZero || state.Owner == former || tipsTo == former)
-        {
-            yield break;
-        }
-
-        if (state.Treasury?.Recipient == former)
-        {
-            yield return new(
-                "former-owner",
-                $"The treasury's surplus goes to the former owner {former}.",
-                "Give --fee-recipient.",
-                "cloud govern schedule recipient ADDRESS");
-        }
-
-        if (tipsTo is null)
-        {
-            yield return new(
-                "former-owner-tips",
-                $"The tips go to the former owner {former}.",
-                "Give --fee-recipient.",
-                $"the field feeRecipient in rollup.json, with {VaultContract.Address} for an owner that is a contract, "
-                    + "and a restart");
-        }
+        string? fault = rollup is not { FeeRecipient: null, Owner: { } first } ? null
+            : !owner.IsZero && owner != first ? "that account is no longer the owner"
+            : await GuardingParties.IsContractAsync(l1, rollup.L1ChainId, first, token).ConfigureAwait(false) == true
+                ? "that owner is a contract of L1"
+            : null;
+        return fault is null ? [] : [new(
+            "fee-recipient",
+            $"The tips go to {rollup.Owner} on L2, but {fault}.",
+            "Give --fee-recipient.",
+            $"the field feeRecipient in rollup.json, such as the vault {VaultContract.Address}, and a restart")];
     }
 
     /// <summary>The point of a set at its floor that a validator is about to leave.</summary>

@@ -182,7 +182,9 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         Machine founder = site.Signers[0];
         await mishaps.InTurnAsync(async () =>
         {
-            await cloud.InsistAsync(CloudCommand.Payer, () => ["validator", "register", "--data", founder.Data]);
+            string[] withdrawer = ["--withdrawer", $"{CloudCommand.Owner.Address}"];
+            await cloud.InsistAsync(
+                CloudCommand.Payer, () => ["validator", "register", "--data", founder.Data, .. withdrawer]);
             founder.Kill();
             founder.Start();
         });

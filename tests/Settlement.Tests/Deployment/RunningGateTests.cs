@@ -1,3 +1,4 @@
+using Cloud.Deployment.Folders;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Validators;
@@ -40,22 +41,26 @@ public sealed class RunningGateTests(Anvil anvil)
     }
 
     [Fact]
-    public async Task Income_that_goes_to_a_former_owner_is_an_open_point_unless_the_plan_has_named_that_account()
+    public async Task A_handover_needs_a_decision_on_the_surplus_and_tips_to_a_former_owner_are_an_open_point()
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil);
         CancellationToken token = TestContext.Current.CancellationToken;
-        GovernanceState state = (await new GovernanceReader(anvil.Client, rollup.Address).ReadAsync(token))!;
-        (Address former, Address other) = (Anvil.AddressOf(TestRollup.Key("former")), Anvil.Rich);
-        GovernanceState handedOver =
-            state with { Owner = other, Treasury = new(default, former, default!, default, default, []) };
+        (Address former, Address next) = (Anvil.AddressOf(TestRollup.Key("former")), Anvil.Rich);
+        GovernanceState state = (await new GovernanceReader(anvil.Client, rollup.Address).ReadAsync(token))!
+            with { Owner = former, Treasury = new(default, former, default!, default, default, []) };
+        GovernedChange handover = new GovernedChange.SetOwner(next);
+        ScheduledChange decision =
+            new(default, default!, default, state.Time, [new GovernedChange.SetRecipient(former)]);
 
-        Assert.Equal(["former-owner", "former-owner-tips"], NamesOf(handedOver, tipsTo: null));
-        Assert.Equal(["former-owner"], NamesOf(handedOver, tipsTo: other));
-        Assert.Empty(NamesOf(handedOver, tipsTo: former));
-        Assert.Empty(NamesOf(handedOver with { Owner = former }, tipsTo: null));
+        Assert.Contains("schedule recipient", ChangeRules.Check(handover, state)?.Remedy, StringComparison.Ordinal);
+        Assert.Null(ChangeRules.Check(handover, state with { Scheduled = [decision] }));
+        Assert.Null(ChangeRules.Check(handover, state with { Treasury = state.Treasury with { Recipient = next } }));
+        Assert.Null(ChangeRules.Check(new GovernedChange.SetOwner(default), state));
 
-        IEnumerable<string> NamesOf(GovernanceState now, Address? tipsTo) =>
-            RunningGate.CheckIncome(now, former, tipsTo).Select(static point => point.Name);
+        RollupDeployment older = new(31337, 1, default, default, default, 30, default, default!) { Owner = former };
+        Assert.Single(await RunningGate.ReadTipsAsync(anvil.Client, older, next, token));
+        Assert.Empty(await RunningGate.ReadTipsAsync(anvil.Client, older, former, token));
+        Assert.Empty(await RunningGate.ReadTipsAsync(anvil.Client, older with { FeeRecipient = next }, next, token));
     }
 
     [Fact]
