@@ -4,7 +4,9 @@ namespace Cloud.Tenants;
 
 /// <summary>The numbered events that some webhook has yet to get, and each webhook's position among them.</summary>
 /// <param name="Lease">Who feeds and delivers.</param>
-/// <param name="Through">All events that a holder saw before this time are in the queue; null before the first.</param>
+/// <param name="Through">
+/// All events that a holder saw before this time are in the queue; null before the first, and after one has resigned.
+/// </param>
 /// <param name="Recent">Identities of the newest events, oldest first. A new holder finds its place by them.</param>
 /// <param name="Last">Number of the newest event.</param>
 /// <param name="Open">The newest undelivered events.</param>
@@ -108,13 +110,14 @@ internal sealed record LeadWebhooks(
         WebhookQueue next = state with
         {
             Lease = lease with { Until = Resigns ? now : now + WebhookLease.Duration, IsBehind = IsBehind },
-            Through = hooks.IsEmpty ? null : isHolder ? Through ?? state.Through : state.Through,
+            Through = hooks.IsEmpty || Resigns ? null : isHolder ? Through ?? state.Through : state.Through,
             Hooks = hooks,
             ConfigVersion = Math.Max(ConfigVersion, state.ConfigVersion),
         };
 
-        // A renewal that is lost only lets another gateway take over early.
-        return new(next.Trimmed(), IsVolatile: isHolder && !Resigns && ReferenceEquals(hooks, state.Hooks));
+        // A renewal that is lost only lets another gateway take over early. The first Through shows a later crash.
+        bool isRenewal = isHolder && !Resigns && ReferenceEquals(hooks, state.Hooks);
+        return new(next.Trimmed(), IsVolatile: isRenewal && next.Through.HasValue == state.Through.HasValue);
     }
 }
 

@@ -52,9 +52,13 @@ internal sealed class EventBacklog
     }
 
     /// <summary>Keeps only the events that the earlier holders have not queued.</summary>
-    public void TakeOver(WebhookQueue queue, DateTimeOffset now)
+    /// <param name="queue">The queue as the last holder has left it.</param>
+    /// <param name="now">The present.</param>
+    /// <param name="since">When this gateway began to see events. If the last holder died earlier, some are lost.</param>
+    public void TakeOver(WebhookQueue queue, DateTimeOffset now, DateTimeOffset since)
     {
         Follow(queue);
+        _lostThrough ??= queue.Through < since ? since : null;
         (_queued, _catchesUpUntil) = (queue.Recent.CountBy(hash => hash).ToDictionary(), now + Skew);
         _caughtUp.Clear();
         Seen[] events = [.. _events];

@@ -23,6 +23,7 @@ internal sealed partial class WebhookService : IDutyService, IDisposable
     private readonly KeyCache _keys;
     private readonly ILogger _logger;
     private readonly Func<bool> _isCurrent;
+    private readonly DateTimeOffset _started;
     private EventBacklog _backlog = new();
     private (AppendEvents Batch, ImmutableArray<EventBacklog.Seen> Events)? _unanswered;
     private long? _term;
@@ -40,6 +41,7 @@ internal sealed partial class WebhookService : IDutyService, IDisposable
     {
         (_tap, _keys, _logger, _isCurrent) = (new EventTap(log), keys, logger, isCurrent);
         _shared = new(store, new WebhookPoster(options, time), options, new Pulse(), time, logger, runner);
+        _started = time.GetUtcNow();
 
         // Before the gateway runs, so that the events of its start do not depend on which service starts first.
         keys.Changed += OnHooksChanged;
@@ -218,7 +220,7 @@ internal sealed partial class WebhookService : IDutyService, IDisposable
         (_term, _unanswered) = (term, null);
         if (term is not null)
         {
-            _backlog.TakeOver(queue, now);
+            _backlog.TakeOver(queue, now, _started);
         }
     }
 

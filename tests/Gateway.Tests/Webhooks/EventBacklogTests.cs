@@ -21,7 +21,8 @@ public sealed class EventBacklogTests
     {
         EventBacklog backlog = new();
         Events(seenBefore).ForEach(logged => backlog.Add(logged, Now));
-        backlog.TakeOver(WebhookQueue.Empty with { Through = Now, Recent = [.. Events(queued).Select(HashOf)] }, Now);
+        WebhookQueue queue = WebhookQueue.Empty with { Through = Now, Recent = [.. Events(queued).Select(HashOf)] };
+        backlog.TakeOver(queue, Now, since: Now);
         Events(seenAfter).ForEach(logged => backlog.Add(logged, Now));
 
         Assert.Equal(Events(sent).Select(HashOf), backlog.Take().Select(seen => HashOf(seen.Event)));
@@ -34,7 +35,7 @@ public sealed class EventBacklogTests
         EventBacklog backlog = new();
         events.ForEach(logged => backlog.Add(logged, Now));
         IEnumerable<long> recent = events.SkipLast(3).TakeLast(WebhookQueue.MaxRecent).Select(HashOf);
-        backlog.TakeOver(WebhookQueue.Empty with { Through = Now, Recent = [.. recent] }, Now);
+        backlog.TakeOver(WebhookQueue.Empty with { Through = Now, Recent = [.. recent] }, Now, since: Now);
 
         Assert.Equal(events.TakeLast(3), backlog.Take().Select(seen => seen.Event));
     }

@@ -60,6 +60,27 @@ public sealed partial class WebhookTests
     }
 
     [Fact]
+    public async Task After_a_crash_that_no_other_gateway_has_seen_a_hook_gets_reset()
+    {
+        ManualTime leases = new();
+        MemoryTenantStore store = new(leases);
+        FaultyStore dying = new(store);
+        await using Receiver receiver = await Receiver.StartAsync(_ => 200);
+        EventLog log = NewLog();
+        await using Hook first = Hook.Start(log, receiver.Address, store: dying);
+        Add(log, 1, 1);
+        await UntilAsync(() => first.State.Delivered == 1);
+        dying.IsCut = true;
+        Add(log, 2, 2);
+        leases.Advance(WebhookLease.Duration);
+
+        await using Hook restarted = Hook.Start(NewLog(), receiver.Address, store: store);
+
+        await UntilAsync(() => receiver.Messages.Any(static one => one.Raw.IndexOf("too-old"u8) >= 0));
+        Assert.Equal(2, restarted.Queue.Last);
+    }
+
+    [Fact]
     public async Task Undelivered_events_survive_a_stop_and_a_move_under_their_ids()
     {
         bool isUp = false;
