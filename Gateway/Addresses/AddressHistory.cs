@@ -158,6 +158,25 @@ internal sealed class AddressHistory
     public ulong? FindCreation(Address contract) =>
         _range is null ? null : ReadIndex(() => _index!.FindCreation(contract));
 
+    /// <summary>Ranges of blocks that can have a transaction of an address, without reading any block.</summary>
+    /// <param name="address">The address.</param>
+    /// <param name="unindexed">The most stored blocks to include where the index lacks them.</param>
+    public IEnumerable<(ulong From, ulong To)> FindRanges(Address address, ulong unindexed)
+    {
+        ulong settled = _view.Recent[0].Number;
+        ulong from = Math.Max(_view.Oldest, settled - Math.Min(settled, unindexed));
+        from = _range?.Low <= from ? Math.Max(from, _range.High + 1) : from;
+        yield return (from, _view.NumberOf(Replica.Views.BlockTag.Pending));
+
+        ulong next = _view.Oldest;
+        while (_range is not null && ReadIndex(() => _index!.FindNearest(address, next, false)) is var (block, _))
+        {
+            _cancellation.ThrowIfCancellationRequested();
+            yield return (block, block);
+            next = block + 1;
+        }
+    }
+
     /// <summary>If the index is damaged, or was closed for its rebuild, the request goes on without it.</summary>
     private T? ReadIndex<T>(Func<T> read)
     {

@@ -46,6 +46,11 @@ internal static class Participants
             {
                 yield return to.Value;
             }
+
+            if (UserOperations.EndedBy(log) is { } operation)
+            {
+                yield return StandInFor(operation);
+            }
         }
 
         // Last, since a stored transaction's sender must be recovered from its signature.
@@ -54,6 +59,9 @@ internal static class Participants
             yield return sender;
         }
     }
+
+    /// <summary>The address whose history has a user operation, so that one index finds those too.</summary>
+    public static Address StandInFor(Hash256 operation) => new(Hash256.AsSpan(in operation)[..Address.Length]);
 
     /// <summary>Who receives which token in a block. Any contract can emit such a log.</summary>
     public static IEnumerable<(Address Holder, Address Token)> TokenReceivers(BlockView block)

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.Processing;
+using Cloud.Gateway.Addresses;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Blocks;
@@ -15,9 +16,10 @@ using NodeTag = Cloud.Replica.Views.BlockTag;
 namespace Cloud.Gateway.Sponsoring;
 
 /// <summary>The bundler methods of ERC-4337, for operations that an API key pays for.</summary>
-internal sealed class BundlerMethods(ChainReader chain, CallGate gate, Sponsor sponsor) : IGatewayModule
+internal sealed class BundlerMethods(ChainReader chain, CallGate gate, Sponsor sponsor, AddressIndexer indexer)
+    : IGatewayModule
 {
-    /// <summary>How far back an operation is searched.</summary>
+    /// <summary>How many stored blocks are searched for an operation while the address index is being built.</summary>
     private const ulong SearchedBlocks = 2_000;
 
     private readonly CallScenes _scenes = new(chain);
@@ -173,15 +175,17 @@ internal sealed class BundlerMethods(ChainReader chain, CallGate gate, Sponsor s
             return error;
         }
 
+        AddressHistory history = new(indexer.Index, chain, call.Cancellation);
         ReplicaView view = chain.View;
-        ulong newest = view.NumberOf(NodeTag.Pending);
-        ulong from = Math.Max(view.Oldest, newest - Math.Min(newest, SearchedBlocks));
         LogFilter filter = new(UserOperations.EntryPoints, [[UserOperations.Topic], [hash]]);
-        if (view.FindLogs(filter, from, newest, 1, call.Cancellation) is LogSearch.Found { Logs: [var log] }
-            && view.FindTransaction(log.TransactionHash) is { } mined)
+        foreach ((ulong from, ulong to) in history.FindRanges(Participants.StandInFor(hash), SearchedBlocks))
         {
-            write(call.Result, hash, log.Log.Address, mined);
-            return null;
+            if (view.FindLogs(filter, from, to, 1, call.Cancellation) is LogSearch.Found { Logs: [var log] }
+                && view.FindTransaction(log.TransactionHash) is { } mined)
+            {
+                write(call.Result, hash, log.Log.Address, mined);
+                return null;
+            }
         }
 
         // The EntryPoint logs nothing of an operation that it rejects, so its client would wait in vain.

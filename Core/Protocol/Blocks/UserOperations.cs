@@ -33,6 +33,9 @@ internal static class UserOperations
         return receipt.Succeeded && (endings is [] || endings.Any(static log => log.Data.Span[SuccessByte] != 0));
     }
 
+    /// <summary>The hash of the operation that a log ends; null for another log.</summary>
+    internal static Hash256? EndedBy(Log log) => IsEnding(log) && log.Topics is [_, var hash, ..] ? hash : null;
+
     private static bool IsEnding(Log log) =>
         EntryPoints.Contains(log.Address) && log.Topics is [var topic, ..] && topic == Topic
         && log.Data.Length > SuccessByte;

@@ -8,6 +8,7 @@ using Cloud.Gateway.Addresses;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Gateway.Tests.Support;
+using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Options;
@@ -276,6 +277,31 @@ public sealed class AddressHistoryTests
             Assert.Equal(4444, (await chain.ErrorAsync(Before, contract.ToString(), 0, 10)).Code);
             Assert.Equal(4444, (await chain.ErrorAsync("ots_getContractCreator", contract.ToString())).Code);
         }
+    }
+
+    [Fact]
+    public async Task A_user_operation_is_found_before_its_block_is_indexed_and_afterwards()
+    {
+        // This EntryPoint ends the operation whose hash is the calldata.
+        Address entryPoint = UserOperations.EntryPoints[0];
+        Bytes code = Bytes.FromHex($"0x5f335f357f{$"{UserOperations.Topic}"[2..]}60805fa400");
+        await using StatusChain chain = await StatusChain.StartAsync(
+            change: genesis => genesis with { Accounts = [.. genesis.Accounts, new(entryPoint, default, 1, code)] });
+        Hash256 operation = Keccak256.Hash("an operation"u8);
+
+        // Anybody can give the operation's stand-in an earlier transaction.
+        await chain.SendAsync(chain.Transfer(0, 0, Participants.StandInFor(operation)));
+        await chain.SealAsync();
+        Assert.Equal(JsonValueKind.Null, (await FindAsync()).ValueKind);
+        Hash256 sent = await chain.SendAsync(chain.Transfer(0, 1, entryPoint, 0, 100_000, operation.ToArray()));
+        await chain.SealAsync();
+        Assert.Contains($"{sent}", $"{await FindAsync()}", StringComparison.Ordinal);
+
+        await SettleAsync(chain);
+        Assert.Equal(chain.Node.View.Latest.Number, CatchUp(chain).ReadRange()!.High);
+        Assert.Contains($"{sent}", $"{await FindAsync()}", StringComparison.Ordinal);
+
+        Task<JsonElement> FindAsync() => chain.ResultAsync("eth_getUserOperationReceipt", $"{operation}");
     }
 
     /// <summary>Ends the slot, and waits until its blocks are stored.</summary>
