@@ -18,7 +18,7 @@ internal static class BackupCommand
     {
         Argument<FileInfo> file = new("file") { Description = "The backup, such as rollup.tar.gz" };
         Option<DirectoryInfo> data = Data();
-        const string Description = "Backs up what neither L1 nor the archive has: the rollup's keys, deployment and "
+        const string Description = "Backs up what cannot be rebuilt from L1: the rollup's keys, deployment and "
             + "incidents. Encrypted keys stay encrypted. It lasts until you add a key, and the rollup can keep "
             + "running. It replaces a file only if the new backup has all its keys.";
         Option<FileInfo?> passwordFile = KeyOptions.PasswordFile();
