@@ -32,8 +32,8 @@ internal static class ValidatorCommand
         SignerOptions signer = new();
         Option<Address?> withdrawer = new("--withdrawer")
         {
-            Description = "Account that can start the exit and gets the stake back. Required on a public L1 "
-                + "(default on a development chain: the paying account)",
+            Description = "Account that can start the exit and gets the stake back (default: the paying account on a "
+                + "development chain; on a public L1 the owner, if this data folder has deployed the rollup for it)",
             CustomParser = OptionValues.Receiver,
         };
         Command command = new(
@@ -80,14 +80,10 @@ internal static class ValidatorCommand
                 return ExitCode.Unusable;
             }
 
-            int checks = await l1.Payer.RunAsync(
-                terminal,
-                deployment.Genesis.Rollup,
-                deployment,
-                async rollup => (await StakeChecks
-                    .CheckAsync(rollup, l1.Payer.Key, arguments.GetValue(withdrawer), terminal.Time, cancellationToken)
-                    .ConfigureAwait(false))?.Report(terminal) ?? ExitCode.Right,
-                cancellationToken).ConfigureAwait(false);
+            Address? to = arguments.GetValue(withdrawer);
+            int checks = await l1.Payer
+                .RunAsync(terminal, deployment.Genesis.Rollup, deployment, CheckAsync, cancellationToken)
+                .ConfigureAwait(false);
             if (checks != ExitCode.Right)
             {
                 return checks;
@@ -96,7 +92,7 @@ internal static class ValidatorCommand
             ValidatorOutcome? outcome = await l1.Registry.RegisterAsync(
                 validator,
                 deployment.Genesis.Chain.ChainId,
-                arguments.GetValue(withdrawer),
+                to,
                 _ => remote is not null || Keep(terminal, data, secret, arguments.GetValue(options.Payer.Password)),
                 cancellationToken).ConfigureAwait(false);
             if (outcome is ValidatorOutcome.Done)
@@ -109,6 +105,22 @@ internal static class ValidatorCommand
 
             string next = remote is null ? "restart the node, so that it signs with the new key" : "name its address in Silo:Keys:Validators and restart the node, so that it signs with the key";
             return outcome is null ? ExitCode.Unusable : Report(terminal, outcome, arguments.GetValue(options.Json), next);
+
+            async Task<int> CheckAsync(RollupOnL1 rollup)
+            {
+                Checked<Address> chosen = to is { } named ? named : await StakeChecks
+                    .ChooseWithdrawerAsync(rollup, deployment, l1.Payer.Key.Address, cancellationToken)
+                    .ConfigureAwait(false);
+                if (chosen.TryGet(out Address account, out Refusal? refusal))
+                {
+                    to = account;
+                    refusal = await StakeChecks
+                        .CheckAsync(rollup, l1.Payer.Key, account, terminal.Time, cancellationToken)
+                        .ConfigureAwait(false);
+                }
+
+                return refusal?.Report(terminal) ?? ExitCode.Right;
+            }
         });
         return command;
     }

@@ -243,6 +243,7 @@ public sealed class PublicL1Tests : IAsyncLifetime
         [
             (["backup", backup], PasswordVariable),
             (["validator", "register", "--withdrawer", $"{Owner.Address}"], PasswordVariable),
+            (["validator", "register"], "--withdrawer"),
             (["deposit", "1", "--no-wait", "--url", $"http://127.0.0.1:{SiloPorts.FindFree()}"], "no deposit backs"),
         ];
         foreach ((string[] words, string cause) in refusals)

@@ -159,11 +159,9 @@ public sealed class SafeRollupTests : IAsyncLifetime
         Assert.Equal(1_000_000_000_000_000_000UL, await _safe.BalanceAsync(keys.Prover.Address));
         Assert.Equal([other.Address], Deployment.Genesis.Validators.Except(Deployment.FoundersValidators));
         await RunBothOperatorsAsync(signer, remote, other);
-        string[] register = ["validator", "register", "--data", _safe.Data, "--withdrawer", $"{Owner.Address}"];
-        (code, _, string refusal) = await _safe.CloudAsync(register[..^2]);
-        Assert.True(code == 2 && refusal.Contains("--withdrawer", StringComparison.Ordinal), refusal);
-        await _safe.OutputAsync(register);
-        (code, _, refusal) = await _safe.CloudAsync(register);
+        string registered = await _safe.OutputAsync("validator", "register", "--data", _safe.Data, "--json");
+        Assert.Equal($"{Owner.Address}", JsonElement.Parse(registered).GetProperty("withdrawer").GetString());
+        (code, _, string refusal) = await _safe.CloudAsync("validator", "register", "--data", _safe.Data);
         Assert.True(code != 0 && refusal.Contains("seat", StringComparison.Ordinal), refusal);
     }
 

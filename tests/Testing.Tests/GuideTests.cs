@@ -56,7 +56,6 @@ public sealed partial class GuideTests : IDisposable
             ["PRECONF_L1"] = cloud.L1!.Address.ToString(),
             ["ROLLUP"] = cloud.Deployment.Genesis.Rollup.ToString(),
             ["PRECONF_KEY_PASSWORD"] = "a long sentence that nobody guesses",
-            ["OWNER"] = $"0x{new string('6', 40)}",
             ["VALIDATOR"] = cloud.Node.Validators[0].ToString(),
         };
         int examples = 0;
@@ -89,7 +88,7 @@ public sealed partial class GuideTests : IDisposable
         {
             // The deployment guide has a test of its own, on a public L1. The others need only its folder.
             (variables["DATA"], variables["PRECONF_L1_BEACON"]) = ("data", variables["PRECONF_L1"]);
-            await RunLinesAsync(variables, "./cloud init --owner $OWNER --blobs archive --l1-block 1s --slot 12s --chunk 2s");
+            await RunLinesAsync(variables, $"./cloud init --owner 0x{new string('6', 40)} --blobs archive --l1-block 1s --slot 12s --chunk 2s");
             string payer = await File.ReadAllTextAsync(Path.Combine(_folder, "payer/key.json"), _limit.Token);
             await cloud.L1!.GiveAsync(Cloud.L1.Keys.KeystoreFile.AddressOf(payer)!.Value, Protocol.Primitives.UInt256.Parse("100000000000000000000"), _limit.Token);
             await RunLinesAsync(variables, "./cloud deploy --config plan.json --yes");
