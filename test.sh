@@ -5,7 +5,7 @@
 usage() {
   cat <<'TEXT'
 Usage: ./test.sh [quick|slow|all|unit|lint|conformance|sim|model|e2e|bench|older|long]
-                 [--filter CLASS_OR_METHOD] [--no-build] [--require-tools]
+                 [--filter CLASS_OR_METHOD] [--no-build] [--require-tools] [--within SECONDS]
 
   quick         the fast tests, some simulator seeds, and one chain from a transaction to its proof (default)
   slow          the rest of all
@@ -26,16 +26,19 @@ Usage: ./test.sh [quick|slow|all|unit|lint|conformance|sim|model|e2e|bench|older
   --no-build    run what the last build left
   --require-tools
                 install every tool, and fail where a test is skipped for lack of one, as CI does
+  --within SECONDS
+                begin no job after that time, and count each one that is left as skipped
 TEXT
 }
 
-group='' filter='' build=yes require_tools=no
+group='' filter='' build=yes require_tools=no within=''
 while [ $# -gt 0 ]; do
   case $1 in
     quick|slow|all|unit|lint|conformance|sim|model|e2e|bench|older|long) group=$1 ;;
     --filter) [ $# -ge 2 ] || fail "--filter needs a value" "see ./test.sh --help"; filter=$2; shift ;;
     --no-build) build=no ;;
     --require-tools) require_tools=yes ;;
+    --within) [[ ${2:-} =~ ^-?[0-9]+$ ]] || fail "--within needs seconds" "see ./test.sh --help"; within=$2; shift ;;
     -h|--help) usage; exit 0 ;;
     *) fail "unknown argument: $1" "see ./test.sh --help" ;;
   esac
@@ -118,13 +121,13 @@ mkdir -p "$results"
 # Threads of .NET's pool otherwise spin before they sleep, which takes the CPU from the other jobs.
 export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 
-# run_project JOB: the tests of a .NET project. The job NAME-driven has those with the trait Time=Driven.
+# run_project JOB: the tests of a .NET project. A job that names a class has its tests with the trait Time=Driven.
 run_project() {
-  local name=${1%-driven} assembly runner=() chosen=("${traits[@]}")
+  local name=${1%%.Tests*}.Tests assembly runner=() chosen=("${traits[@]}")
   if includes quick e2e; then chosen+=(-trait- Time=Driven); fi
   assembly=$(program "$name")
   [[ " ${compiled[*]} " != *" $name "* ]] || assembly=${assembly/artifacts\/bin/artifacts/precompiled}
-  [ "$name" = "$1" ] || runner=("$root/tests/driven/run.sh") chosen=("${driven_traits[@]}")
+  [ "$name" = "$1" ] || runner=("$root/tests/driven/run.sh") chosen=(-class "Cloud.$1" "${driven_traits[@]}")
   # A shell's background jobs ignore Ctrl-C, and so would the programs that the tests interrupt.
   env --default-signal=INT "${runner[@]}" dotnet "$assembly" -noLogo -noColor -result-xml "$results/$1.xml" \
     "${chosen[@]}" "${selection[@]}"
@@ -149,10 +152,10 @@ lint_width() {
   if LC_ALL=C.UTF-8 grep -Hn '.\{121\}' /dev/null "${files[@]}"; then return 1; fi
 }
 
-# Three seeds of the chaos drill, without the two items that cost the most CPU.
+# run_chaos SEED: the chaos drill, without the two items that cost the most CPU.
 run_chaos() {
   [ ${#compiled[@]} = 0 ] || export PROGRAMS=$precompiled
-  tests/driven/run.sh dotnet "$(program Load)" chaos --seeds 6,11,18 --without large-calldata standing-veto
+  tests/driven/run.sh dotnet "$(program Load)" chaos --seeds "$1" --without large-calldata standing-veto
 }
 
 # run_check NAME: a linter, a type checker, the contracts' invariants, a model, or the tests of a TypeScript folder.
@@ -182,21 +185,21 @@ run_check() {
     prover) node_tests clients/prover tests ;;
     prover-long) node_tests clients/prover tests/long "$root/tests/driven/run.sh" ;;
     dashboard-browser) node_tests dashboard tests/browser ;;
-    chaos) run_chaos ;;
-    short-runs) bench/short.sh ${compiled:+--precompiled} ;;
+    chaos-*) run_chaos "${1#chaos-}" ;;
+    short-*) bench/short.sh ${compiled:+--precompiled} "${1#short-}" ;;
     packages) node_tests tests/packages . ;;
     *) fail "unknown check: $1" "add it to run_check" ;;
   esac
 }
 
 # The jobs of this run. A filter chooses among the tests of .NET only.
-jobs=() last_release=93745d0 driven_mark='"Time", "Driven"'
-[ "$group" != quick ] || driven_mark='"Tier", "Quick"'
+jobs=() chains=() last_release=93745d0
 for name in "${projects[@]}"; do
   [ -f "$(program "$name")" ] || fail "$name is not built" "run ./test.sh without --no-build"
   jobs+=("$name")
-  if includes quick e2e && grep -rqF --include='*.cs' "$driven_mark" "$root/tests/$name"; then
-    jobs+=("$name-driven")
+  if includes quick e2e && grep -rqF --include='*.cs' '"Time", "Driven"' "$root/tests/$name"; then
+    classes=$(dotnet "$(program "$name")" -noLogo -noColor -list classes "${driven_traits[@]}" "${selection[@]}")
+    mapfile -t -O ${#chains[@]} chains < <(sed -n 's/^Cloud\.//p' <<<"$classes")
   fi
 done
 if [ -z "$filter" ] && includes unit lint; then
@@ -215,7 +218,7 @@ if [ -z "$filter" ] && includes model; then
   jobs+=(weakenings)
 fi
 if [ -z "$filter" ] && includes e2e; then
-  jobs+=(chaos dashboard-browser packages)
+  jobs+=(chaos-{6,11,18} dashboard-browser packages)
   if compgen -G "$root/contracts/node_modules/@foundry-rs/forge-*/bin/forge" >/dev/null; then
     jobs+=(invariants)
   else
@@ -223,7 +226,10 @@ if [ -z "$filter" ] && includes e2e; then
   fi
 fi
 [ -n "$filter" ] || [ "$group" != long ] || jobs+=(prover-long)
-if [ -z "$filter" ] && includes bench; then jobs+=(short-runs); fi
+if [ -z "$filter" ] && includes bench; then
+  mapfile -t -O ${#chains[@]} chains < <("$root/bench/short.sh" --list | sed 's/^/short-/')
+fi
+jobs+=("${chains[@]}")
 
 compiled=()
 if [ -z "$filter" ] && includes e2e bench long; then
@@ -238,6 +244,10 @@ run_jobs() {
   for name in "$@"; do
     [[ " ${jobs[*]} " == *" $name "* ]] || continue
     mkdir "$results/$name.begun" 2>/dev/null || continue
+    if [ -n "$within" ] && [ $SECONDS -ge "$within" ]; then
+      skip_job "$name" "the time of this run is used up"
+      continue
+    fi
     begun=$SECONDS outcome=0 runner=run_check
     [[ $name != *.Tests* ]] || runner=run_project
     (cd "$root" && $runner "$name") >"$results/$name.log" 2>&1 || outcome=$?
@@ -253,12 +263,17 @@ run_jobs() {
 busy_lane=(Host.Tests Cli.Tests Grains.Tests dashboard-browser Traffic.Tests)
 quiet_lane=(Gateway.Tests Testing.Tests packages)
 
-# All other jobs give way, and form one queue. The longest come first, so that no core is idle at the end.
-queue=(Host.Tests-driven short-runs chaos Settlement.Tests {Cli,Testing,Gateway}.Tests-driven Simulation.Tests
-  Execution.Tests eslint model Protocol.Tests weakenings invariants Differential.Tests Replica.Tests dashboard)
+# All other jobs give way, and form one queue. The longest come first, so that no core is idle at the end. The many
+# whole chains come last, in an order that follows from the commit, so that --within does not always skip the same.
+queue=(Settlement.Tests Host.Tests.StoredData.ContractUpgradeTests Simulation.Tests chaos-{6,11,18} Execution.Tests
+  eslint model Protocol.Tests weakenings invariants)
 for name in "${jobs[@]}"; do
-  [[ " ${busy_lane[*]} ${quiet_lane[*]} " == *" $name "* ]] || queue+=("$name")
+  [[ " ${busy_lane[*]} ${quiet_lane[*]} ${chains[*]} " == *" $name "* ]] || queue+=("$name")
 done
+commit=$(git -C "$root" rev-parse HEAD 2>/dev/null || echo none)
+mapfile -t -O ${#queue[@]} queue < <(
+  for name in "${chains[@]}"; do echo "$(sha256sum <<<"$commit $name") $name"; done | sort | awk '{ print $NF }'
+)
 
 # run_lane NAME...: these jobs, and then the queue.
 run_lane() {

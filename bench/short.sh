@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # short.sh [--precompiled] [NAME...]: runs the short form of every benchmark and drill, as the last
 # build left them. It shows that they work, and measures nothing. The last line is: N passed, N failed
+# short.sh --list prints their names.
 . "$(dirname "${BASH_SOURCE[0]}")/../scripts/common.sh"
 
 built=$root/artifacts/bin
@@ -18,6 +19,8 @@ export TMPDIR TIMEFORMAT='%0R s, %0U + %0S s of CPU'
 # run NAME COMMAND...
 run() {
   local name=$1 log=$TMPDIR/$1.log
+  port=$((port + 100)) # Each has ports of its own, so that several can run at once.
+  [ "$chosen" != " --list " ] || echo "$name"
   [[ $chosen == "  " || $chosen == *" $name "* ]] || return 0
   printf '%s: ' "$name"
   if { time timeout -s KILL 2700 "${@:2}" >"$log" 2>&1 </dev/null; } 2>&1; then
@@ -64,5 +67,6 @@ run silos "$driven" "${load[@]}" silos --silos 2 --kills 1 --failovers 1 --every
 run tenants "$driven" "${load[@]}" tenants --short --port "$port"
 
 [ $failed -gt 0 ] || rm -rf "$TMPDIR"
+[ "$chosen" != " --list " ] || exit 0
 echo "$passed passed, $failed failed"
 [ $failed = 0 ] && [ $passed -gt 0 ]

@@ -6,7 +6,7 @@ results="${root:?}/artifacts/test-results"
 
 # The reasons for a skip that no installation removes: data outside the repository, and what the machine allows.
 excuses='test vectors|KZG vectors|execution-apis|stored data of|shared/data/|lacks the commit|no git repository'
-excuses+='|has no AVX2|right to mount'
+excuses+='|has no AVX2|right to mount|time of this run'
 
 # count NAME PASSED FAILED SKIPPED
 count() { echo "$2 $3 $4" >"$results/$1.counts"; }
@@ -29,7 +29,7 @@ judge() {
   case $1 in
     *.Tests*) judge_project "$@" ;;
     dashboard|dashboard-browser|verify|prover|prover-long|infra|packages|contract-checks) judge_node_tests "$@" ;;
-    model|weakenings|short-runs) judge_cases "$@" ;;
+    model|weakenings|short-*) judge_cases "$@" ;;
     *) judge_check "$@" ;;
   esac
 }
