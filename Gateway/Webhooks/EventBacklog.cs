@@ -54,7 +54,7 @@ internal sealed class EventBacklog
     /// <summary>Keeps only the events that the earlier holders have not queued.</summary>
     /// <param name="queue">The queue as the last holder has left it.</param>
     /// <param name="now">The present.</param>
-    /// <param name="since">When this gateway began to see events. If the last holder died earlier, some are lost.</param>
+    /// <param name="since">When this gateway began to see events. A holder that died earlier has lost some.</param>
     public void TakeOver(WebhookQueue queue, DateTimeOffset now, DateTimeOffset since)
     {
         Follow(queue);

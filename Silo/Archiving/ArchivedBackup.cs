@@ -67,7 +67,7 @@ internal sealed class ArchivedBackup(ArchiveStore store, string folder, RollupDe
         return backup.Tenants is { } tenants ? TenantBackup.TakeNewer(PathOf(RollupBackup.TenantsFile), tenants) : [];
     }
 
-    /// <exception cref="StorageException">The archive fails, or its file may have a key that the folder lacks.</exception>
+    /// <exception cref="StorageException">The archive fails, or replacing its file could lose a key.</exception>
     internal async Task CopyAsync(CancellationToken token)
     {
         DateTime changed = RollupBackup.ChangedAt(folder);

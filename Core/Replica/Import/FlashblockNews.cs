@@ -82,7 +82,8 @@ internal sealed class FlashblockNews(
             tree.Forget(block);
             poolFollower.Discard(block);
             attested.Forget(block.Slot, block.Chunk);
-            ReplicaEvent.FlashblocksWithdrawn gone = new(block.Slot, block.Chunk, block.Number, block.Flashblocks.Length);
+            ReplicaEvent.FlashblocksWithdrawn gone =
+                new(block.Slot, block.Chunk, block.Number, block.Flashblocks.Length);
             journal.Raise(gone with { Block = block }, now);
             BreakReason reason = new BreakReason.FlashblockAbandoned(block.Slot, block.Chunk, null);
             journal.Raise(statuses.Abandoned(block.Slot, block.Chunk, reason, now), now);
