@@ -227,7 +227,8 @@ if [ -z "$filter" ] && includes e2e; then
 fi
 [ -n "$filter" ] || [ "$group" != long ] || jobs+=(prover-long)
 if [ -z "$filter" ] && includes bench; then
-  mapfile -t -O ${#chains[@]} chains < <("$root/bench/short.sh" --list | sed 's/^/short-/')
+  shorts=$("$root/bench/short.sh" --list)
+  for name in $shorts; do chains+=("short-$name"); done
 fi
 jobs+=("${chains[@]}")
 
