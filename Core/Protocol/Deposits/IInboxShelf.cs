@@ -12,6 +12,9 @@ internal interface IInboxShelf
     /// <exception cref="IOException">It is missing or damaged.</exception>
     (InboxMessage Message, Hash256 InHash) Read(ulong index);
 
-    /// <summary>The index of the message that has or had a running hash or an alias; null for none.</summary>
-    ulong? Find(Hash256 name);
+    /// <summary>The index of the message that has or had a running hash; null for none.</summary>
+    ulong? Find(Hash256 inHash);
+
+    /// <summary>The transaction's hash for an <see cref="InboxMessage.Alias"/> of any age; null for none.</summary>
+    Hash256? Resolve(Hash256 alias);
 }

@@ -110,12 +110,13 @@ public sealed class Inbox
     }
 
     /// <summary>The hash that a transaction has in its block.</summary>
-    /// <param name="hash">A transaction's hash, or the <see cref="InboxMessage.Alias"/> of a message here.</param>
+    /// <param name="hash">A transaction's hash, or the <see cref="InboxMessage.Alias"/> of a message.</param>
     /// <returns>The hash of the message's transaction for an alias; any other hash as it is.</returns>
     public Hash256 Resolve(in Hash256 hash) =>
-        Find(hash) is { } index && Read(index) is var (message, inHash) && message.Alias == hash
+        _newest.Indexes.TryGetValue(hash, out ulong index) && Read(index) is var (message, inHash)
+        && message.Alias == hash
             ? message.ToTransaction(inHash).Hash
-            : hash;
+            : _shelf?.Resolve(hash) ?? hash;
 
     /// <summary>The transactions of a range of messages.</summary>
     /// <param name="after">How many messages were consumed before; at least <see cref="Forgotten"/>.</param>
@@ -154,16 +155,17 @@ public sealed class Inbox
             bytes -= BytesOf(Read(++count).Message);
         }
 
-        return count > _newest.Below && shelf.Has(count, HashAt(count))
-            ? new Inbox(Forgotten, _forgottenHash, _newest.Without(count), shelf)
-            : this;
+        Newest kept = count > _newest.Below && shelf.Has(count, HashAt(count)) ? _newest.Without(count) : _newest;
+        return ReferenceEquals(kept, _newest) && shelf == _shelf
+            ? this
+            : new Inbox(Forgotten, _forgottenHash, kept, shelf);
     }
 
     private (InboxMessage Message, Hash256 InHash) Read(ulong index) => index > _newest.Below
         ? _newest.Messages[(int)(index - _newest.Below - 1)]
         : Shelf().Read(index);
 
-    /// <summary>The message that may have a running hash or an alias.</summary>
+    /// <summary>The message that may have a running hash.</summary>
     private ulong? Find(Hash256 name)
     {
         if (_newest.Indexes.TryGetValue(name, out ulong index))

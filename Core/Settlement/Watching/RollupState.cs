@@ -178,9 +178,14 @@ public sealed record RollupState
             ? this with { Inbox = Inbox.Forget(proven - ProvenMessagesKept) }
             : this;
 
+    /// <summary>The message that an event has queued.</summary>
+    internal static InboxMessage MessageOf(RollupEvent.DepositQueued queued, L1Block block, L1Log log) =>
+        new InboxMessage(queued.Index, queued.Sender, queued.To, queued.Value, queued.GasLimit, queued.Data)
+            .QueuedAt(log.BlockHash, log.Index) with { Timestamp = block.Timestamp };
+
     /// <summary>Leaves the older messages to a shelf; null for a reader that stores nothing.</summary>
     internal RollupState Shelve(IInboxShelf? shelf) =>
-        shelf is null || Inbox.Bytes <= Inbox.KeptBytes ? this : this with { Inbox = Inbox.Shelve(shelf) };
+        shelf is not null && Inbox.Shelve(shelf) is var inbox && inbox != Inbox ? this with { Inbox = inbox } : this;
 
     /// <summary>Forgets old committees. A checkpoint that can still be posted or proven is of a later epoch.</summary>
     /// <param name="epochSlots">The slots of an epoch; null forgets none.</param>
@@ -225,8 +230,7 @@ public sealed record RollupState
             return (this, $"message {queued.Index} follows message {Inbox.Count}");
         }
 
-        InboxMessage message = new(queued.Index, queued.Sender, queued.To, queued.Value, queued.GasLimit, queued.Data);
-        Inbox inbox = Inbox.Add(message.QueuedAt(log.BlockHash, log.Index) with { Timestamp = block.Timestamp });
+        Inbox inbox = Inbox.Add(MessageOf(queued, block, log));
         return inbox.InHash != queued.InHash ? (this, $"message {queued.Index} does not give its running hash") : (this with { Inbox = inbox }, null);
     }
 }

@@ -11,6 +11,7 @@ internal sealed class StoredInbox(RecordStore store) : IInboxShelf
     // Tables, after those of the log.
     private const byte Messages = 12;
     private const byte Indexes = 13;
+    private const byte Aliases = 14;
 
     /// <summary>The records of a message, which has a running hash after it.</summary>
     public static IEnumerable<(byte[] Key, byte[]? Value)> RecordsOf(InboxMessage message, Hash256 inHash)
@@ -26,11 +27,11 @@ internal sealed class StoredInbox(RecordStore store) : IInboxShelf
             writer.WriteHash(message.Alias ?? default);
             writer.Write(message.Timestamp);
         }));
-        byte[] index = RecordFields.Encode(writer => writer.Write(message.Index));
-        yield return (RecordKey.Of(Indexes, inHash), index);
+        yield return (RecordKey.Of(Indexes, inHash), RecordFields.Encode(writer => writer.Write(message.Index)));
         if (message.Alias is { } alias)
         {
-            yield return (RecordKey.Of(Indexes, alias), index);
+            // An alias names its L1 block, and so all messages before it. No reorganisation changes what it leads to.
+            yield return (RecordKey.Of(Aliases, alias), message.ToTransaction(inHash).Hash.ToArray());
         }
     }
 
@@ -56,9 +57,13 @@ internal sealed class StoredInbox(RecordStore store) : IInboxShelf
             return (message, inHash);
         });
 
-    public ulong? Find(Hash256 name) => store.Find(RecordKey.Of(Indexes, name)) is { } index
+    public ulong? Find(Hash256 inHash) => store.Find(RecordKey.Of(Indexes, inHash)) is { } index
         ? RecordFields.Decode(index, static reader => reader.ReadUInt64())
         : null;
+
+    public Hash256? Resolve(Hash256 alias) => store.Find(RecordKey.Of(Aliases, alias)) is { } hash
+        ? RecordFields.Decode(hash, static reader => reader.ReadHash())
+        : (Hash256?)null;
 
     /// <summary>Adds the messages up to a count, which has a running hash, and loads only the newest.</summary>
     public Inbox Fill(Inbox forgotten, ulong count, Hash256 inHash)
@@ -72,7 +77,7 @@ internal sealed class StoredInbox(RecordStore store) : IInboxShelf
         }
 
         Inbox inbox = newest.Aggregate(
-            below > forgotten.Count ? forgotten.Through(this, below) : forgotten,
+            below > forgotten.Count ? forgotten.Through(this, below) : forgotten.Shelve(this),
             static (before, message) => before.Add(message));
         return inbox.InHash == inHash ? inbox : throw store.Damaged($"A deposit up to number {count} is wrong.");
     }

@@ -127,6 +127,9 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
         {
             changes.Add((RecordKey.Of(Blocks, block.Header.Number), WatchCodec.Encode(block)));
             changes.AddRange(IndexesOf(block));
+            changes.AddRange(block.Logs.SelectMany(log => RollupEvent.Read(log) is RollupEvent.DepositQueued queued
+                ? StoredInbox.RecordsOf(RollupState.MessageOf(queued, block.Header, log), queued.InHash)
+                : []));
         }
 
         // A number may have been posted again after the origin.

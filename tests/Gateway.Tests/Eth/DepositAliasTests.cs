@@ -34,12 +34,4 @@ public sealed class DepositAliasTests
         Assert.Equal(own, receipt.GetProperty("transactionHash").GetString());
         Assert.Equal(own, transaction.GetProperty("hash").GetString());
     }
-
-    [Fact]
-    public void The_alias_is_forgotten_with_its_message()
-    {
-        Hash256 alias = Hash256.Parse(OfViem);
-
-        Assert.Equal(alias, Inbox.Empty.Add(Message).Forget(1).Resolve(alias));
-    }
 }

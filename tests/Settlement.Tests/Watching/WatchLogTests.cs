@@ -97,10 +97,21 @@ public sealed class WatchLogTests
             Assert.Equal((whole.Resolve(alias), null), (inbox.Resolve(alias), inbox.CountAt(alias)));
         }
 
+        // A proven message leaves the inbox, and its alias stays.
+        Assert.NotEqual(alias, whole.Resolve(alias));
+        Assert.Equal(whole.Resolve(alias), reopened.Restore(3).State.Inbox.Forget(3).Resolve(alias));
+        Assert.Equal(whole.Resolve(alias), state.Inbox.Forget(140).Resolve(alias));
+        LoggedBlock second = reopened.FindBlock(2)!;
+
         // An earlier value knows no later message, and none calls a message unknown that the disk has lost.
         Assert.Null(reopened.Restore(70).State.Inbox.CountAt(whole.HashAt(71)));
         log.Clear();
         Assert.Throws<IOException>(() => state.Inbox.CountAt(whole.HashAt(2)));
+
+        // A restored node reads the blocks before its snapshot later.
+        Assert.Equal(alias, state.Inbox.Resolve(alias));
+        log.Prepend(new LogPart(2, 3, [second], []), [], new LogGap(2, 0));
+        Assert.Equal(whole.Resolve(alias), state.Inbox.Resolve(alias));
     }
 
     [Fact]
