@@ -163,8 +163,7 @@ internal sealed class AddressHistory
     /// <param name="unindexed">The most stored blocks to include where the index lacks them.</param>
     public IEnumerable<(ulong From, ulong To)> FindRanges(Address address, ulong unindexed)
     {
-        ulong settled = _view.Recent[0].Number;
-        ulong from = Math.Max(_view.Oldest, settled - Math.Min(settled, unindexed));
+        ulong from = FirstOfNewest(unindexed);
         from = _range?.Low <= from ? Math.Max(from, _range.High + 1) : from;
         yield return (from, _view.NumberOf(Replica.Views.BlockTag.Pending));
 
@@ -176,6 +175,23 @@ internal sealed class AddressHistory
             next = block + 1;
         }
     }
+
+    /// <summary>The error for a block that <see cref="FindRanges"/> has left out; null if it has had all.</summary>
+    public RpcError? FindGap(ulong unindexed)
+    {
+        ulong from = FirstOfNewest(unindexed);
+        ulong covered = _range is { } range && range.Low <= from && from <= range.High + 1 ? range.Low : from;
+        return _view.LacksOldBlocks ? NotIndexed(_view.Oldest - 1)
+            : covered > _view.Oldest ? NotIndexed(covered - 1)
+            : null;
+    }
+
+    private static RpcError NotIndexed(ulong number) => RpcError.Limit(FormattableString.Invariant(
+        $"the address index does not have block {number} yet; try again when the node has built it"));
+
+    /// <summary>The oldest of so many stored blocks, counted from the newest.</summary>
+    private ulong FirstOfNewest(ulong count) =>
+        Math.Max(_view.Oldest, _view.Recent[0].Number - Math.Min(_view.Recent[0].Number, count));
 
     /// <summary>If the index is damaged, or was closed for its rebuild, the request goes on without it.</summary>
     private T? ReadIndex<T>(Func<T> read)
@@ -199,8 +215,7 @@ internal sealed class AddressHistory
         if (counts && (_scannedBlocks >= MaxScannedBlocks || _scannedTransactions >= MaxScannedTransactions
             || _scannedGas >= MaxScannedGas))
         {
-            error = RpcError.Limit(FormattableString.Invariant(
-                $"the address index does not have block {number} yet; try again when the node has built it"));
+            error = NotIndexed(number);
             return null;
         }
 

@@ -188,14 +188,20 @@ internal sealed class BundlerMethods(ChainReader chain, CallGate gate, Sponsor s
             }
         }
 
-        // The EntryPoint logs nothing of an operation that it rejects, so its client would wait in vain.
         SponsorBook book =
             call.Session.Client.ApiKey is null ? SponsorBook.Empty : await sponsor.ReadAsync(call.Cancellation);
+        string? sent = book.Claims.LastOrDefault(claim => claim.Operation == $"{hash}")?.Transaction;
         call.Result.WriteNullValue();
-        return book.Claims.LastOrDefault(claim => claim.Operation == $"{hash}") is { Transaction: var sent }
-            && view.FindTransaction(Hash256.Parse(sent)) is { Receipt.Succeeded: false }
-                ? new(BundlerErrorCode.Rejected, $"the operation failed after its simulation: {sent} reverted", sent)
-                : null;
+        return (sent is null ? null : view.FindTransaction(Hash256.Parse(sent))) switch
+        {
+            // The EntryPoint logs nothing of an operation that it rejects, so its client would wait in vain.
+            { Receipt.Succeeded: false } =>
+                new(BundlerErrorCode.Rejected, $"the operation failed after its simulation: {sent} reverted", sent),
+
+            // It waits for a block, so no old block has it.
+            null when sent is not null => null,
+            _ => history.FindGap(SearchedBlocks),
+        };
     }
 
     private sealed record Request(RpcCall Call, Sponsorship Key, Func<BlockExecution, OperationTrial> Trial);

@@ -301,6 +301,13 @@ public sealed class AddressHistoryTests
         Assert.Equal(chain.Node.View.Latest.Number, CatchUp(chain).ReadRange()!.High);
         Assert.Contains($"{sent}", $"{await FindAsync()}", StringComparison.Ordinal);
 
+        // Null would say that no block has the operation, which a search of the newest blocks cannot know.
+        ChainReader reader = chain.Services.GetRequiredService<ChainReader>();
+        AddressHistory unindexed = new(null, reader, Token);
+        Assert.Contains("does not have block", unindexed.FindGap(1)?.Message, StringComparison.Ordinal);
+        Assert.Null(unindexed.FindGap(chain.Node.View.Latest.Number));
+        Assert.Null(new AddressHistory(CatchUp(chain), reader, Token).FindGap(1));
+
         Task<JsonElement> FindAsync() => chain.ResultAsync("eth_getUserOperationReceipt", $"{operation}");
     }
 
