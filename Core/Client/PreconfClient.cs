@@ -74,7 +74,7 @@ public sealed partial class PreconfClient
         TransactionProgress? told = null;
         for (int round = 0; told?.Status != PreconfStatus.Finalized; await PauseAsync(round++, cancellationToken))
         {
-            if (await TryAsync(() => GetStatusAsync(hash, cancellationToken), onError) is { } now
+            if (await TryAsync(ReadAsync, onError) is { } now
                 && (now.Status, now.BlockNumber, now.Broken.Length, now.IsUnderVeto)
                 != (told?.Status, told?.BlockNumber, told?.Broken.Length, told?.IsUnderVeto))
             {
@@ -82,6 +82,9 @@ public sealed partial class PreconfClient
                 yield return told = now;
             }
         }
+
+        async Task<TransactionProgress?> ReadAsync() =>
+            await GetStatusAsync(hash, cancellationToken) ?? told?.Forgotten();
     }
 
     /// <summary>Gives a filter's logs once they have a status, and again with <c>Removed</c> if they lose it.</summary>

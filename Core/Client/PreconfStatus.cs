@@ -83,6 +83,16 @@ public sealed record TransactionProgress(
             ]);
     }
 
+    /// <summary>The same once the gateway no longer knows it. A node that has lost its disk reports nothing.</summary>
+    internal TransactionProgress Forgotten()
+    {
+        BrokenPromise lost = new(
+            Status, "data-lost", "The gateway no longer knows the transaction. Send it again.", HasRecovered: false);
+        ImmutableArray<BrokenPromise> broken = [.. Broken.Select(static one => one with { HasRecovered = false })];
+        broken = Status > PreconfStatus.Pending ? broken.Add(lost) : broken;
+        return new(Hash, PreconfStatus.Dropped, null, null, IsUnderVeto, Dropped ?? lost.Code, broken);
+    }
+
     internal static string NameOf(PreconfStatus status) => $"{status}".ToLowerInvariant();
 
     /// <summary>By its name alone: the framework would also take a number, or a list of names.</summary>

@@ -87,6 +87,20 @@ public sealed partial class ClientVectorTests
     }
 
     [Fact]
+    public async Task A_watch_reports_once_a_promise_that_the_gateway_has_forgotten()
+    {
+        Queue<string?> states = new([null, "attested", null, null, "finalized"]);
+        using Server server =
+            new((_, _) => states.Dequeue() is { } state ? $$"""{"state": "{{state}}", "broken": []}""" : null);
+
+        List<TransactionProgress> seen =
+            await server.Client.WatchTransactionAsync($"{Vectors["hash"]}", null, Token).ToListAsync(Token);
+
+        Assert.Equal([false, true, false], seen.Select(static one => one.IsBroken));
+        Assert.Equal((PreconfStatus.Dropped, PreconfStatus.Attested), (seen[1].Status, seen[1].Broken[0].Lost));
+    }
+
+    [Fact]
     public async Task An_event_is_given_once_and_removed_with_its_block_also_if_reads_fail()
     {
         // Each block is the values of its events, and the last one is not sealed. Every fifth request fails.

@@ -11,6 +11,7 @@ import { createClient, custom, http, pad, parseAbi, toEventSelector, toHex } fro
 import { watchEvents } from '../src/client/events.js';
 import { Gateway } from '../src/client/gateway.js';
 import { preconfActions } from '../src/client/index.js';
+import { watchTransaction } from '../src/client/status.js';
 import { serve } from './serve.js';
 
 const abi = parseAbi(['event Paid(uint256 value)']);
@@ -68,6 +69,25 @@ test('a watch that has fallen behind reads in ranges that the gateway answers, a
   const round = watchScripted(t, 2);
   assert.deepEqual(await round([1]), [1]);
   assert.deepEqual(await round([1], [2], [3], [4], [5], [6], [7]), [2, 3, 4, 5, 6, 7]);
+});
+
+test('a watch reports a promise that the gateway has forgotten, once', async (t) => {
+  let state: string | null = null;
+  let step: (signal: AbortSignal) => Promise<boolean>;
+  const gateway = {
+    find: () => Promise.resolve(state && { state, position: null, dropped: null, broken: [] }),
+    watch: (_: string, given: typeof step) => step = given,
+  };
+  const told: string[] = [];
+  watchTransaction(gateway as unknown as Gateway, {
+    hash: '0x01',
+    onChange: ({ status, isBroken, broken }) => told.push(`${status} ${isBroken} ${broken[0]?.lost}`),
+  });
+  for (state of [null, 'attested', null, null, 'pending', null]) {
+    await step!(t.signal);
+  }
+  assert.deepEqual(
+    told, ['attested false undefined', 'dropped true attested', 'pending false undefined', 'dropped false undefined']);
 });
 
 test('the gateway follows from each form of the transport\'s URL', async (t) => {

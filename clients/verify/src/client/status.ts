@@ -62,14 +62,33 @@ export async function getStatus(gateway: Gateway, hash: Hash): Promise<Transacti
   };
 }
 
+/** A node that has lost its disk cannot report what it had promised, so the watch that has seen it does. */
+function forgotten(told: TransactionStatus): TransactionStatus {
+  const reason = { code: 'data-lost', message: 'The gateway no longer knows the transaction. Send it again.' };
+  const broken = told.status !== 'dropped' && told.status !== 'pending'
+    ? [...told.broken, { lost: told.status, reason, at: new Date().toISOString(), hasRecovered: false }]
+    : told.broken;
+  return {
+    ...told,
+    status: 'dropped',
+    blockNumber: null,
+    succeeded: null,
+    dropped: told.dropped ?? reason.code,
+    isBroken: broken.length > 0,
+    broken: broken.map((promise) => ({ ...promise, hasRecovered: false })),
+  };
+}
+
+const changeOf = (one: TransactionStatus | null): string =>
+  `${one?.status} ${one?.blockNumber} ${one?.broken.length} ${one?.isUnderVeto}`;
+
 export function watchTransaction(gateway: Gateway, parameters: WatchTransactionParameters): () => void {
   const { hash, onChange, onError } = parameters;
-  let told = '';
+  let told: TransactionStatus | null = null;
   return gateway.watch(eventsOf(hash), async (signal) => {
-    const now = await getStatus(gateway, hash);
-    const seen = `${now?.status} ${now?.blockNumber} ${now?.broken.length} ${now?.isUnderVeto}`;
-    if (now !== null && seen !== told && !signal.aborted) {
-      told = seen;
+    const now: TransactionStatus | null = await getStatus(gateway, hash) ?? (told && forgotten(told));
+    if (now !== null && changeOf(now) !== changeOf(told) && !signal.aborted) {
+      told = now;
       onChange(now);
     }
     return now?.status === 'finalized';
