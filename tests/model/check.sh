@@ -114,15 +114,18 @@ else
   check progress STALL NO_RESTART
   check progress CHANGE GONE STALL NO_STAND_IN CHUNKS=1
 
-  # One rule for passing a lock that holds, and those that do not.
+  # No rule for passing a lock holds. The last one does, but only while no key moves.
   model=locks.pml
-  optimise=-O1 check holds PROMISE CHANGE RIVALS=2
-  check holds PROMISE F=3 RIVALS=2
   check honestSafe ALWAYS RIVALS=2
   check progress BOUND RIVALS=2
   check progress RELEASE_UNVOTED RIVALS=2
   check passingCosts RELEASE_ANY F=3 RIVALS=2
   check progress LANDED CHANGE RIVALS=2
+  optimise=-O1 check holds PROMISE CHANGE RIVALS=2
+  check holds PROMISE F=3 RIVALS=2
+  check honestSafe PROMISE MOVE RIVALS=2
+  check progress PROMISE MOVE MOVED_WAITS RIVALS=2
+  check passingCosts PROMISE MOVE MOVED_IS_FREE F=3 RIVALS=2
 fi
 
 echo "$passed passed, $failed failed"

@@ -7,8 +7,8 @@
  * sign-offs in its window, or later with its lock. It can also rule any rival out for good, even the one that it has
  * taken. That excuses who passes this rival.
  *
- * The F faulty members sign anything, and hide it. Honest members forget nothing, and may learn late what L1 has taken.
- * Each state must have three properties:
+ * The F faulty members sign anything, and hide it. Honest members forget nothing unless they move, and may learn late
+ * what L1 has taken. Each state must have three properties:
  *   honestSafe   No honest member is slashable. F=3 asks this of a dishonest quorum too.
  *   progress     If the faulty member falls silent, the honest ones can fill the place, without waiting for an expiry.
  *                They post a lock that one of them holds, complete one, or restart. Only F=1 asks for this.
@@ -29,7 +29,12 @@
  * or the lock vote for a child of the checkpoint. The model does not tell these apart.
  *
  * With CHANGE, a new key has the seat of any one honest member when the faulty one falls silent. It cannot lock what
- * the old committee has decided, except with SUCCESSORS_LOCK. Each other name that an #if tests weakens one rule.
+ * the old committee has decided, except with SUCCESSORS_LOCK.
+ *
+ * With MOVE, one honest key goes on at another host, which has another archive. It keeps its votes and sign-offs here,
+ * and lacks its locks and what it has promised since its history was exported. It then signs off like any member. With
+ * MOVED_WAITS it signs off nothing for this place. With MOVED_IS_FREE it marks its sign-offs, and no contract judges
+ * those. PROMISE holds only without MOVE. Each other name that an #if tests weakens one rule.
  *
  * The model leaves out blobs, batches, ancestors that L1 lacks, how the contract learns that a rival was ruled out, and
  * that a later committee with other keys passes a lock for free.
@@ -59,7 +64,9 @@
 #define LOCK 2                   /* no signature: the member holds the whole lock, and its blobs */
 #define PLEDGE 3                 /* the promise */
 #define RELEASE 4
-short record[N];
+#define FORGOTTEN 5              /* the promises that it has made before a move */
+#define MOVED 6                  /* no rivals: only the first bit counts */
+int record[N];
 #define BIT(x) (1 << (x))
 #define SET(m, kind) ((record[m] >> (3 * (kind))) & 7)
 #define HAS(m, kind, x) ((record[m] >> (3 * (kind) + (x))) & 1)
@@ -85,6 +92,8 @@ bit late;                        /* it came with its lock */
 /* Rule 9. Rival 3 is the one of a restart after the faulty member has fallen silent. */
 #if defined(ALWAYS)
 #define MAY_SIGN_OFF(m, x) 1
+#elif defined(MOVED_WAITS)
+#define MAY_SIGN_OFF(m, x) ((SET(m, PLEDGE) & OTHERS(x)) == 0 && !HAS(m, MOVED, 0))
 #elif defined(PROMISE)
 #define MAY_SIGN_OFF(m, x) ((SET(m, PLEDGE) & OTHERS(x)) == 0)
 #else
@@ -131,7 +140,7 @@ bit late;                        /* it came with its lock */
 
 /* Scratch values. Each is written before it is read within one step. */
 hidden byte i, j, k, count, ok, found, honestSafe, progress, passingCosts;
-hidden short swap;
+hidden int swap;
 
 /* Members of one sort are interchangeable. */
 inline sortMembers() {
@@ -163,7 +172,11 @@ inline use(absent, kind, x) {
 /* found: the contract would slash member m. */
 inline judge(m) {
 #if defined(PROMISE)
-    found = taken != NONE && HAS(m, SIGN_OFF, taken) && (SET(m, PLEDGE) & OTHERS(taken)) != 0
+    found = taken != NONE && HAS(m, SIGN_OFF, taken) && ((SET(m, PLEDGE) | SET(m, FORGOTTEN)) & OTHERS(taken)) != 0;
+#ifdef MOVED_IS_FREE
+    found = found && m < H && !HAS(m, MOVED, 0);       /* a faulty member says that it has moved */
+#endif
+    skip
 #elif defined(LANDED) && defined(JUDGE_SIGN_OFFS_ONLY)
     found = taken != NONE && HAS(m, SIGN_OFF, taken) && (SET(m, VOTE) & OTHERS(taken)) != 0
 #elif defined(LANDED)
@@ -231,6 +244,12 @@ active proctype Committee() {
         :: m < H && EXISTS(SIGN_OFF, x) && EXISTS(VOTE, x) -> ADD(m, LOCK, x)
 #ifdef PROMISE
         :: m < H && MAY_PROMISE(m, x) -> ADD(m, PLEDGE, x)
+#endif
+#ifdef MOVE
+        :: m < H && x == 0 && !(HAS(0, MOVED, 0) || HAS(1, MOVED, 0) || HAS(2, MOVED, 0)) -> d_step {
+            record[m] = (record[m] & (BIT(3 * LOCK) - 1)) | (SET(m, PLEDGE) << (3 * FORGOTTEN));
+            ADD(m, MOVED, 0)
+        }
 #endif
 #ifdef RELEASES
         :: m < H && (x < newest || (x == newest && closed)) && MAY_RELEASE(m, x) -> ADD(m, RELEASE, x)
