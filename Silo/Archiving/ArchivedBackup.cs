@@ -76,7 +76,7 @@ internal sealed class ArchivedBackup(ArchiveStore store, string folder, RollupDe
             return;
         }
 
-        byte[] content = BackupArchive.Seal(RollupBackup.Read(folder), _seal);
+        byte[] content = RollupBackup.Read(folder);
         byte[]? stored = await store.WithinAsync(Patience, TimeProvider.System, ReadAsync, token).ConfigureAwait(false);
         if (stored is not null && FindLoss(Open(content), TryOpen(stored)) is { } loss)
         {
@@ -84,7 +84,8 @@ internal sealed class ArchivedBackup(ArchiveStore store, string folder, RollupDe
                 StorageFault.AccessDenied, store.Address, $"{_name} is not replaced, because {loss}.", Remedy);
         }
 
-        await store.WithinAsync(Patience, TimeProvider.System, ended => store.WriteAsync(_name!, content, ended), token)
+        byte[] file = BackupArchive.Seal(content, _seal);
+        await store.WithinAsync(Patience, TimeProvider.System, ended => store.WriteAsync(_name!, file, ended), token)
             .ConfigureAwait(false);
         _copied = changed;
     }

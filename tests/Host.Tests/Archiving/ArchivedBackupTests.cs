@@ -69,6 +69,19 @@ public sealed class ArchivedBackupTests : IDisposable
     }
 
     [Fact]
+    public async Task A_running_node_copies_each_new_key()
+    {
+        ArchivedBackup running = BackupOf(_node);
+        await running.CopyAsync(_token);
+        byte[] later = RollupKeys.CreateKey();
+        RollupKeys.AddValidator(KeysOf(_node), later);
+        await running.CopyAsync(_token);
+
+        await BackupOf(_old).RecallAsync(_token);
+        Assert.Equal(later, RollupKeys.Peek(KeysOf(_old), Password)!.Validators[^1]);
+    }
+
+    [Fact]
     public async Task The_file_opens_only_with_the_password_and_no_folder_with_fewer_keys_replaces_it()
     {
         RollupKeys.AddValidator(KeysOf(_node), RollupKeys.CreateKey());

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Cloud.Deployment.Folders;
 using Cloud.Harness;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Silo;
@@ -103,6 +104,10 @@ public sealed class LostNodeTests : IAsyncLifetime, IDisposable
         await _node!.StartedAsync();
         Assert.Equal(laterKey, RollupKeys.Peek(keyFile, Password)!.Validators[^1]);
         await UntilProvenAsync();
+        Assert.True(Secp256k1.TryGetAddress(laterKey, out Address later));
+
+        // The node knows a validator without a seat only if it signs with its key.
+        Assert.True((await GetAsync($"validators/{later}")).TryGetProperty("duties", out _));
 
         // A second copy starts beside it.
         string copy = await CopyAsync("twin");
