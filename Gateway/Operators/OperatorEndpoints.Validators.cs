@@ -133,6 +133,14 @@ internal sealed partial class OperatorEndpoints
             return Problems.Invalid("withdrawer", "An address is expected: 0x and 40 hex digits, not all zero.");
         }
 
+        if (request.Withdrawer is null && _reader is { MayLeaveStakeToPayer: false })
+        {
+            return Problems.Invalid(
+                "withdrawer",
+                "On a public L1 you must name who gets the stake back. Name an account whose key is not on the node's "
+                + "machine.");
+        }
+
         ApiKey key = KeyOf(context);
         if (_hosted is null)
         {

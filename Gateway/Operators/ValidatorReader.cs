@@ -19,6 +19,9 @@ internal sealed class ValidatorReader(
     // Each costs two calls to an endpoint that all rollups of a host share.
     private const ulong MaxValidators = 256;
 
+    /// <summary>Whether a stake goes back to the payer if nobody is named, as on a development chain.</summary>
+    internal bool MayLeaveStakeToPayer { get; init; }
+
     /// <summary>Gives a validator's document.</summary>
     /// <param name="validator">The validator.</param>
     /// <param name="mayPay">Whether the request's key may use the payer.</param>

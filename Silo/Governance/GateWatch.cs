@@ -43,11 +43,7 @@ internal sealed class GateWatch(
         OpenPoint[] open;
         try
         {
-            open =
-            [
-                .. await RunningGate.ReadAsync(l1, state, own, token),
-                .. await RunningGate.ReadTipsAsync(l1, rollup, state.Owner, token),
-            ];
+            open = [.. await RunningGate.ReadAsync(l1, state, own, token), .. RunningGate.CheckIncome(state, rollup)];
         }
         catch (IOException)
         {

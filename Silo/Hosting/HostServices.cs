@@ -176,7 +176,10 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
         };
         services.AddSingleton(options.PayerAccess);
         Address? sender = silo.IsClustered || operating.Refusal is not null ? null : payer.Address;
-        services.AddSingleton(new ValidatorReader(Parts.Client, Genesis.Rollup, sender, OwnValidators));
+        services.AddSingleton(new ValidatorReader(Parts.Client, Genesis.Rollup, sender, OwnValidators)
+        {
+            MayLeaveStakeToPayer = RollupPlan.IsDevelopmentChain(deployment.L1ChainId),
+        });
         node.Role.AddOperating(services, operating, deployment, silo);
     }
 }

@@ -383,7 +383,7 @@ public sealed class RollupHost : IAsyncDisposable
         Pipeline = RollupNodeOptions.DefaultPipeline with
         {
             Isolated = silo.Isolated,
-            FeeRecipient = Deployment.FeeRecipient ?? Deployment.Owner
+            FeeRecipient = Deployment.TipsTo
                 ?? (silo.FeeRecipient is "" ? null : Protocol.Primitives.Address.Parse(silo.FeeRecipient)),
         },
         BlockHistory = silo.BlockHistory,

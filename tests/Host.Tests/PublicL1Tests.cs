@@ -190,6 +190,9 @@ public sealed class PublicL1Tests : IAsyncLifetime
         await node.StartedAsync();
         using HostApi api = new(node.Address);
         (_, JsonElement answer) = await api.SendAsync(HttpMethod.Post, "operator/v1/validators", "{}");
+        Assert.Contains("name who gets the stake back", $"{answer}", StringComparison.Ordinal);
+        string named = $$"""{"withdrawer":"{{TestAccount.Of(5).Address}}"}""";
+        (_, answer) = await api.SendAsync(HttpMethod.Post, "operator/v1/validators", named);
         Assert.Contains(PayerVariable, $"{answer}", StringComparison.Ordinal);
         Assert.Equal(0UL, await _safe.SentAsync(TestAccount.Of(0)));
 

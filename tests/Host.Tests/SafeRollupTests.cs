@@ -104,9 +104,9 @@ public sealed class SafeRollupTests : IAsyncLifetime
         // The owner is a multisig, which does not exist on L2. Both provers must agree on where its tips go.
         await _safe.L1.AskAsync("anvil_setCode", [$"{Owner.Address}", "0x00"], _token);
         await _safe.OutputAsync([.. _safe.Deploy, "--committee", "1", .. Timing]);
-        Assert.Equal(VaultContract.Address, Deployment.FeeRecipient);
-        RollupDeployment older = Deployment with { FeeRecipient = null };
-        Assert.Single(await RunningGate.ReadTipsAsync(_safe.L1.Client, older, Owner.Address, _token));
+        Assert.Equal((null, VaultContract.Address), (Deployment.FeeRecipient, Deployment.TipsTo));
+        Assert.Equal(Payer.Address, (Deployment with { FeeRecipient = Payer.Address }).TipsTo);
+        Assert.Equal(Owner.Address, (Deployment with { L1ChainId = 31337 }).TipsTo);
         Assert.Empty(await RunningGate.ReadAsync(_safe.L1.Client, await ReadGovernanceAsync(), OwnKeys.None, _token));
 
         // A cluster's process does not begin to speak with a database that it cannot authenticate.

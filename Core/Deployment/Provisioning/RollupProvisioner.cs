@@ -138,9 +138,6 @@ public sealed class RollupProvisioner
             return refusal;
         }
 
-        // Tips that pass the vault and the treasury reach a contract of L1 too, and follow a change of the recipient.
-        Address? tipsTo =
-            plan.FeeRecipient ?? (RollupPlan.IsDevelopmentChain(_l1ChainId) ? null : VaultContract.Address);
         if (DeploymentRecord.Load(dataFolder) is { } record)
         {
             ResumeCheck check = new(_client, dataFolder, record);
@@ -170,7 +167,7 @@ public sealed class RollupProvisioner
             Progress = progress,
         };
         ProvisioningOutcome outcome = await run.RunAsync(cancellationToken).ConfigureAwait(false)
-            ?? (ProvisioningOutcome)Describe(run, plan with { FeeRecipient = tipsTo }, keys);
+            ?? (ProvisioningOutcome)Describe(run, plan, keys);
         (outcome as ProvisioningOutcome.Deployed)?.Deployment.Save(dataFolder);
 
         // Where nothing was sent, the next attempt is free to take another payer or another L1.

@@ -1,5 +1,4 @@
 using Cloud.Deployment.Folders;
-using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
 using Cloud.L1.Bindings;
@@ -43,22 +42,17 @@ internal static class RunningGate
         ];
     }
 
-    /// <summary>The point of a rollup whose tips go to its first owner, who is replaced or not on L2.</summary>
-    /// <exception cref="IOException">L1 does not answer.</exception>
-    internal static async Task<OpenPoint[]> ReadTipsAsync(
-        IL1Client l1, RollupDeployment rollup, Address owner, CancellationToken token)
-    {
-        string? fault = rollup is not { FeeRecipient: null, Owner: { } first } ? null
-            : !owner.IsZero && owner != first ? "that account is no longer the owner"
-            : await GuardingParties.IsContractAsync(l1, rollup.L1ChainId, first, token).ConfigureAwait(false) == true
-                ? "that owner is a contract of L1"
-            : null;
-        return fault is null ? [] : [new(
-            "fee-recipient",
-            $"The tips go to {rollup.Owner} on L2, but {fault}.",
-            "Give --fee-recipient.",
-            $"the field feeRecipient in rollup.json, such as the vault {VaultContract.Address}, and a restart")];
-    }
+    /// <summary>The point of a rollup whose income still goes to the owner that its data folder knows.</summary>
+    internal static OpenPoint[] CheckIncome(GovernanceState state, RollupDeployment rollup) =>
+        rollup is { FeeRecipient: null, Owner: { } former } && state.Treasury?.Recipient == former
+        && !state.Owner.IsZero && state.Owner != former
+            ? [new(
+                "former-owner",
+                $"The treasury's surplus goes to the former owner {former}.",
+                "Give --fee-recipient.",
+                "cloud govern schedule recipient ADDRESS. If that account is to keep the income, put the new owner "
+                    + "into the field owner of rollup.json, and restart the node")]
+            : [];
 
     /// <summary>The point of a set at its floor that a validator is about to leave.</summary>
     private static async Task<OpenPoint[]> ReadNoticeAsync(

@@ -182,9 +182,7 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         Machine founder = site.Signers[0];
         await mishaps.InTurnAsync(async () =>
         {
-            string[] withdrawer = ["--withdrawer", $"{CloudCommand.Owner.Address}"];
-            await cloud.InsistAsync(
-                CloudCommand.Payer, () => ["validator", "register", "--data", founder.Data, .. withdrawer]);
+            await cloud.InsistAsync(CloudCommand.Payer, () => ["validator", "register", "--data", founder.Data]);
             founder.Kill();
             founder.Start();
         });

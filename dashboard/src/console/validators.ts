@@ -8,7 +8,7 @@ import type { Context, Page } from './page.js';
 import { button, copyable, field, form, list, warned, type Values } from './parts.js';
 
 const columns: (string | [string, string])[] = ['Validator', ['Status', 'wrap'], 'Seat', 'Stake', 'Withdrawer', ''];
-const fields: View[] = [field('withdrawer', 'Withdrawer', 'Starts the exit, gets the stake. The payer by default.')];
+const fields: View[] = [field('withdrawer', 'Withdrawer', 'Starts the exit, gets the stake. Needed on a public L1.')];
 
 export function validatorsPage(context: Context): Page {
   const validators = new Validators(context.api);

@@ -93,7 +93,7 @@ export function validatorsPage(context: Context): Page {
       event.preventDefault();
       void change(() => register(event), 'It signs from then on.');
     }}><label>Keystore file (none for a new key)<input name="keystore" type="file" accept=".json,application/json" /></label><label>Its password<input name="password" type="password" autocomplete="off" /></label>
-      <label>Withdrawer (none for who pays)<input name="withdrawer" placeholder="0x…" autocomplete="off" spellcheck="false" /></label><button class="button">Register and pay the stake</button></form>`;
+      <label>Withdrawer (required on a public L1)<input name="withdrawer" placeholder="0x…" autocomplete="off" spellcheck="false" /></label><button class="button">Register and pay the stake</button></form>`;
   }
 
   async function register(event: SubmitEvent): Promise<HostedValidator | null> {

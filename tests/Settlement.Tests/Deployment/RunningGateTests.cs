@@ -41,7 +41,7 @@ public sealed class RunningGateTests(Anvil anvil)
     }
 
     [Fact]
-    public async Task A_handover_needs_a_decision_on_the_surplus_and_tips_to_a_former_owner_are_an_open_point()
+    public async Task A_handover_needs_a_decision_on_the_income_and_one_that_was_sent_without_it_is_an_open_point()
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil);
         CancellationToken token = TestContext.Current.CancellationToken;
@@ -58,9 +58,13 @@ public sealed class RunningGateTests(Anvil anvil)
         Assert.Null(ChangeRules.Check(new GovernedChange.SetOwner(default), state));
 
         RollupDeployment older = new(31337, 1, default, default, default, 30, default, default!) { Owner = former };
-        Assert.Single(await RunningGate.ReadTipsAsync(anvil.Client, older, next, token));
-        Assert.Empty(await RunningGate.ReadTipsAsync(anvil.Client, older, former, token));
-        Assert.Empty(await RunningGate.ReadTipsAsync(anvil.Client, older with { FeeRecipient = next }, next, token));
+        GovernanceState handedOver = state with { Owner = next };
+        Assert.Single(RunningGate.CheckIncome(handedOver, older));
+        Assert.Empty(RunningGate.CheckIncome(state, older));
+        Assert.Empty(RunningGate.CheckIncome(handedOver, older with { Owner = next }));
+        Assert.Empty(RunningGate.CheckIncome(handedOver, older with { FeeRecipient = former }));
+        handedOver = handedOver with { Treasury = state.Treasury with { Recipient = next } };
+        Assert.Empty(RunningGate.CheckIncome(handedOver, older));
     }
 
     [Fact]
