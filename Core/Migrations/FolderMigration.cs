@@ -28,6 +28,7 @@ internal sealed class FolderMigration(string folder, Action<string>? say = null)
     internal static ImmutableArray<IMigrationStep> Steps { get; } =
     [
         new StateStep(),
+        new AddressIndexStep(),
         new GrainKeysStep(),
         new ChecksumsStep(),
         new VotesStep(),
@@ -62,9 +63,10 @@ internal sealed class FolderMigration(string folder, Action<string>? say = null)
                 "Delete it if no newer release has used the folder. The next start writes it again.");
         }
 
-        // A state that was copied in would open as an empty one, where other old stores are refused.
+        // An old state or index that was copied in would open as an empty one, where other old stores are refused.
         return number <= StoredFormat.Number
-            ? number == StoredFormat.Number && !isUnfinished && !new StateStep().FindDue(folder).Any()
+            ? number == StoredFormat.Number && !isUnfinished
+                && !Steps.OfType<LeaveLmdbStep>().Any(step => step.FindDue(folder).Any())
             : throw new StorageException(
                 StorageFault.VersionMismatch,
                 NumberFile,

@@ -2,80 +2,53 @@ using System.Buffers.Binary;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
 using Cloud.Storage;
-using Cloud.Storage.Lmdb;
+using Cloud.Storage.Rocks;
 
 namespace Cloud.Gateway.Addresses;
 
 /// <summary>The transactions, tokens and creation of each address, on disk. One writer, any readers.</summary>
 /// <remarks>
-/// Numbers are big-endian, so keys sort by block. The databases are:
-/// <list type="bullet">
-/// <item>history: address and block, to the indexes of the transactions in that block;</item>
-/// <item>tokens: holder and token, without a value;</item>
-/// <item>creations: contract, to the block of the transaction that deployed it;</item>
-/// <item>progress: the <see cref="IndexedRange"/>, committed together with its entries.</item>
-/// </list>
+/// Addresses are random, so a B-tree would write a page for each entry. A key begins with the byte of its table.
+/// Numbers are big-endian, so keys sort by block.
 /// </remarks>
-internal sealed class AddressIndex : IDisposable
+/// <param name="folder">It is created if it is missing.</param>
+/// <exception cref="StorageException">The folder is in use or damaged.</exception>
+internal sealed class AddressIndex(string folder) : IDisposable
 {
-    private const int HistoryKeyLength = Address.Length + sizeof(ulong);
+    /// <summary>Address and block, to the indexes of the transactions in that block.</summary>
+    internal const byte History = (byte)'h';
 
-    private static readonly LmdbOptions Options = new()
-    {
-        Format = "address-index/1",
-        HasChecksums = true,
-        MapSize = 64L << 20,
-        SyncMode = LmdbSyncMode.Consistent,
-        Remedy = "Stop the node and delete this folder; the node builds it again.",
-    };
+    /// <summary>Holder and token, without a value.</summary>
+    internal const byte Tokens = (byte)'t';
 
-    private readonly LmdbEnvironment _environment;
-    private readonly LmdbDatabase _history;
-    private readonly LmdbDatabase _tokens;
-    private readonly LmdbDatabase _creations;
-    private readonly LmdbDatabase _progress;
+    /// <summary>A contract, to the block of the transaction that deployed it.</summary>
+    internal const byte Creations = (byte)'c';
 
-    /// <summary>Opens a folder, and creates it if it is missing.</summary>
-    /// <exception cref="StorageException">The folder is in use, damaged or of another format.</exception>
-    public AddressIndex(string folder)
-    {
-        _environment = LmdbEnvironment.Open(folder, Options);
-        try
-        {
-            (_history, _tokens, _creations, _progress) = _environment.Write(static write => (
-                write.OpenDatabase("history"),
-                write.OpenDatabase("tokens"),
-                write.OpenDatabase("creations"),
-                write.OpenDatabase("progress")));
-        }
-        catch
-        {
-            _environment.Dispose();
-            throw;
-        }
-    }
+    /// <summary>The <see cref="IndexedRange"/>, which is committed together with its entries.</summary>
+    internal const byte Progress = (byte)'p';
 
-    private static ReadOnlySpan<byte> RangeKey => "range"u8;
+    private const int BlockAt = 1 + Address.Length;
 
-    private static ReadOnlySpan<byte> CallsKey => "calls"u8;
+    private static readonly byte[] RangeKey = [Progress, .. "range"u8];
+    private static readonly byte[] CallsKey = [Progress, .. "calls"u8];
+    private static readonly byte[] SweepKey = [Progress, .. "sweep"u8];
 
-    private static ReadOnlySpan<byte> SweepKey => "sweep"u8;
+    internal RocksStore Store { get; } =
+        new(folder, RocksOptions.OfOneColumn("Stop the node and delete this folder; the node builds it again."));
 
     /// <summary>The indexed blocks; null for none.</summary>
     public IndexedRange? ReadRange()
     {
-        using LmdbReadTransaction read = _environment.BeginRead();
-        if (!read.TryGet(_progress, RangeKey, out ReadOnlySpan<byte> value))
+        using RocksSnapshot read = new(Store);
+        if (read.Get(0, RangeKey) is not { } value)
         {
             return null;
         }
 
-        ulong high = BinaryPrimitives.ReadUInt64BigEndian(value[sizeof(ulong)..]);
-        return new(BinaryPrimitives.ReadUInt64BigEndian(value), high, new Hash256(value[(2 * sizeof(ulong))..]))
+        ulong high = NumberIn(value.AsSpan(sizeof(ulong)));
+        return new(NumberIn(value), high, new Hash256(value.AsSpan(2 * sizeof(ulong))))
         {
-            CallsFrom = read.TryGet(_progress, CallsKey, out ReadOnlySpan<byte> from)
-                ? BinaryPrimitives.ReadUInt64BigEndian(from)
-                : high + 1,
+            CallsFrom = read.Get(0, CallsKey) is { } from ? NumberIn(from) : high + 1,
         };
     }
 
@@ -86,12 +59,11 @@ internal sealed class AddressIndex : IDisposable
     /// <returns>The block and its transactions' indexes, ascending; null for none.</returns>
     public (ulong Block, int[] Indexes)? FindNearest(Address address, ulong from, bool isDescending)
     {
-        using LmdbReadTransaction read = _environment.BeginRead();
-        using LmdbCursor cursor = read.OpenCursor(_history);
-        bool isAtKey = isDescending
-            ? cursor.MoveToAtLeast(HistoryKey(address, from + 1)) ? cursor.MovePrevious() : cursor.MoveToLast()
-            : cursor.MoveToAtLeast(HistoryKey(address, from));
-        if (!isAtKey || !cursor.Key.StartsWith(Address.AsSpan(in address)))
+        using RocksSnapshot read = new(Store);
+        RocksCursor cursor = read.OpenCursor(0);
+        byte[] key = KeyOf(History, address, BytesOf(from));
+        bool isAtKey = isDescending ? cursor.SeekAtMost(key) : cursor.Seek(key);
+        if (!isAtKey || !cursor.Key.StartsWith(key.AsSpan(0, BlockAt)))
         {
             return null;
         }
@@ -102,80 +74,56 @@ internal sealed class AddressIndex : IDisposable
             indexes[i] = BinaryPrimitives.ReadInt32BigEndian(cursor.Value[(i * sizeof(int))..]);
         }
 
-        return (BlockOf(cursor.Key), indexes);
+        return (NumberIn(cursor.Key[BlockAt..]), indexes);
     }
 
     /// <summary>Up to <paramref name="limit"/> tokens that a holder has received, ascending from a token on.</summary>
     public List<Address> FindTokens(Address holder, Address from, int limit)
     {
-        using LmdbReadTransaction read = _environment.BeginRead();
-        using LmdbCursor cursor = read.OpenCursor(_tokens);
+        using RocksSnapshot read = new(Store);
+        RocksCursor cursor = read.OpenCursor(0);
+        byte[] prefix = KeyOf(Tokens, holder, []);
         List<Address> tokens = [];
-        bool isAtKey = cursor.MoveToAtLeast(TokenKey(holder, from));
-        while (isAtKey && tokens.Count < limit && cursor.Key.StartsWith(Address.AsSpan(in holder)))
+        bool isAtKey = cursor.Seek(KeyOf(Tokens, holder, Address.AsSpan(in from)));
+        for (; isAtKey && tokens.Count < limit && cursor.Key.StartsWith(prefix); isAtKey = cursor.MoveNext())
         {
-            tokens.Add(new Address(cursor.Key[Address.Length..]));
-            isAtKey = cursor.MoveNext();
+            tokens.Add(new Address(cursor.Key[prefix.Length..]));
         }
 
         return tokens;
     }
 
     /// <summary>The block of the transaction that deployed a contract; null if none is indexed.</summary>
-    public ulong? FindCreation(Address contract)
-    {
-        using LmdbReadTransaction read = _environment.BeginRead();
-        return read.TryGet(_creations, Address.AsSpan(in contract), out ReadOnlySpan<byte> value)
-            ? BinaryPrimitives.ReadUInt64BigEndian(value)
-            : null;
-    }
+    public ulong? FindCreation(Address contract) =>
+        Store.Get(0, KeyOf(Creations, contract, [])) is { } value ? NumberIn(value) : null;
 
     /// <summary>Adds blocks in one commit.</summary>
     /// <param name="blocks">In any order.</param>
     /// <param name="range">What the index covers with them.</param>
     /// <param name="oldest">Entries of older blocks are deleted over time.</param>
     /// <param name="called">The <see cref="InternalCalls"/> of each block; null for none.</param>
-    public void Add(
-        IReadOnlyList<BlockView> blocks, IndexedRange range, ulong oldest, Address[][]?[]? called = null) =>
-        _environment.Write(write =>
-        {
-            int added = blocks.Index().Sum(block => Add(write, block.Item, called?[block.Index] ?? []));
-            if (oldest > 0)
-            {
-                // The sweep is faster than the growth, so at most about a third of the entries are expired.
-                Sweep(write, oldest, 64 + (4 * added));
-            }
-
-            write.Put(
-                _progress, RangeKey, [.. BytesOf(range.Low), .. BytesOf(range.High), .. range.HighHash.ToArray()]);
-            write.Put(_progress, CallsKey, BytesOf(range.CallsFrom));
-        });
-
-    /// <summary>Deletes everything.</summary>
-    public void Clear() => _environment.Write(write =>
+    public void Add(IReadOnlyList<BlockView> blocks, IndexedRange range, ulong oldest, Address[][]?[]? called = null)
     {
-        foreach (LmdbDatabase database in (LmdbDatabase[])[_history, _tokens, _creations, _progress])
+        using RocksBatch write = new(Store);
+        int added = blocks.Index().Sum(block => Add(write, block.Item, called?[block.Index] ?? []));
+        if (oldest > 0)
         {
-            write.Clear(database);
+            // The sweep is faster than the growth, so at most about a third of the entries are expired.
+            Sweep(write, oldest, 64 + (4 * added));
         }
-    });
 
-    /// <inheritdoc/>
-    public void Dispose() => _environment.Dispose();
-
-    private static byte[] HistoryKey(Address address, ulong block)
-    {
-        byte[] key = new byte[HistoryKeyLength];
-        address.CopyTo(key);
-        BinaryPrimitives.WriteUInt64BigEndian(key.AsSpan(Address.Length), block);
-        return key;
+        write.Put(0, RangeKey, [.. BytesOf(range.Low), .. BytesOf(range.High), .. range.HighHash.ToArray()]);
+        write.Put(0, CallsKey, BytesOf(range.CallsFrom));
+        write.Commit();
     }
 
-    private static byte[] TokenKey(Address holder, Address token) =>
-        [.. Address.AsSpan(in holder), .. Address.AsSpan(in token)];
+    /// <inheritdoc/>
+    public void Dispose() => Store.Dispose();
 
-    private static ulong BlockOf(ReadOnlySpan<byte> historyKey) =>
-        BinaryPrimitives.ReadUInt64BigEndian(historyKey[Address.Length..]);
+    private static byte[] KeyOf(byte table, Address address, ReadOnlySpan<byte> rest) =>
+        [table, .. Address.AsSpan(in address), .. rest];
+
+    private static ulong NumberIn(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadUInt64BigEndian(bytes);
 
     private static byte[] BytesOf(ulong number)
     {
@@ -185,8 +133,9 @@ internal sealed class AddressIndex : IDisposable
     }
 
     /// <returns>The number of history entries.</returns>
-    private int Add(LmdbWriteTransaction write, BlockView block, Address[][] called)
+    private static int Add(RocksBatch write, BlockView block, Address[][] called)
     {
+        byte[] number = BytesOf(block.Number);
         Dictionary<Address, List<int>> history = [];
         for (int index = 0; index < block.Transactions.Length; index++)
         {
@@ -204,53 +153,43 @@ internal sealed class AddressIndex : IDisposable
 
             if (Participants.CreatedBy(block, index) is { } contract)
             {
-                write.Put(_creations, contract.ToArray(), BytesOf(block.Number));
+                write.Put(0, KeyOf(Creations, contract, []), number);
             }
         }
 
         foreach ((Address address, List<int> indexes) in history)
         {
-            Span<byte> value = write.Reserve(_history, HistoryKey(address, block.Number), indexes.Count * sizeof(int));
+            byte[] value = new byte[indexes.Count * sizeof(int)];
             for (int i = 0; i < indexes.Count; i++)
             {
-                BinaryPrimitives.WriteInt32BigEndian(value[(i * sizeof(int))..], indexes[i]);
+                BinaryPrimitives.WriteInt32BigEndian(value.AsSpan(i * sizeof(int)), indexes[i]);
             }
+
+            write.Put(0, KeyOf(History, address, number), value);
         }
 
         foreach ((Address holder, Address token) in Participants.TokenReceivers(block))
         {
-            write.TryAdd(_tokens, TokenKey(holder, token), []);
+            write.Put(0, KeyOf(Tokens, holder, Address.AsSpan(in token)), []);
         }
 
         return history.Count;
     }
 
     /// <summary>Visits the next entries of a round through the history, and deletes those of pruned blocks.</summary>
-    private void Sweep(LmdbWriteTransaction write, ulong oldest, int visits)
+    private void Sweep(RocksBatch write, ulong oldest, int visits)
     {
-        List<byte[]> expired = [];
-        byte[] next = write.TryGet(_progress, SweepKey, out ReadOnlySpan<byte> stored) ? stored.ToArray() : [0];
-        using (LmdbCursor cursor = write.OpenCursor(_history))
+        using RocksSnapshot read = new(Store);
+        RocksCursor cursor = read.OpenCursor(0);
+        _ = cursor.Seek(read.Get(0, SweepKey) is [History, ..] next ? next : [History]);
+        for (; visits > 0 && cursor.Key is [History, ..]; visits--, _ = cursor.MoveNext())
         {
-            bool isAtKey = cursor.MoveToAtLeast(next);
-            for (int i = 0; isAtKey && i < visits; i++)
+            if (NumberIn(cursor.Key[BlockAt..]) < oldest)
             {
-                if (BlockOf(cursor.Key) < oldest)
-                {
-                    expired.Add(cursor.Key.ToArray());
-                }
-
-                isAtKey = cursor.MoveNext();
+                write.Delete(0, cursor.Key);
             }
-
-            next = isAtKey ? cursor.Key.ToArray() : [0];
         }
 
-        foreach (byte[] key in expired)
-        {
-            write.Delete(_history, key);
-        }
-
-        write.Put(_progress, SweepKey, next);
+        write.Put(0, SweepKey, cursor.Key);
     }
 }

@@ -2,6 +2,7 @@ using Cloud.Duties;
 using Cloud.Duties.Alarms;
 using Cloud.Gateway.Eth;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Storage;
@@ -19,7 +20,7 @@ internal sealed partial class AddressIndexer(
     : IDutyService, IDisposable
 {
     /// <summary>The index's folder inside the node's.</summary>
-    public const string FolderName = "addresses";
+    public const string FolderName = ReplicaFolder.AddressesName;
 
     // One commit ends at this cost: a block counts 1, and so does each of its transactions, logs and 100,000 gas.
     private const int CostPerCommit = 4096;
@@ -57,26 +58,21 @@ internal sealed partial class AddressIndexer(
     {
         lock (_writing)
         {
-            if (_isDamaged && _index is { } damaged)
+            if (_isDamaged)
             {
-                // Clearing would keep damaged pages, and a running search would take the empty index for complete.
-                LogRebuilding("it is damaged");
-                (_index, _isDamaged) = (null, false);
-                damaged.Dispose();
-                Directory.Delete(Folder, recursive: true);
+                Discard("it is damaged");
             }
 
-            AddressIndex index = _index ??= Open();
             ReplicaView view = node.View;
             (ulong oldest, ulong settled) = (view.Oldest, view.Recent[0].Number);
-            IndexedRange? range = index.ReadRange();
+            IndexedRange? range = (_index ??= Open()).ReadRange();
             if (range is not null && (!range.IsOf(view) || range.High + 1 < oldest))
             {
-                LogRebuilding("it does not continue into the node's blocks");
-                index.Clear();
+                Discard("it does not continue into the node's blocks");
                 range = null;
             }
 
+            AddressIndex index = _index ??= Open();
             List<BlockView> blocks = range is null ? Read(view, settled, settled)
                 : range.High < settled ? Read(view, range.High + 1, settled)
                 : range.Low > oldest ? Read(view, range.Low - 1, oldest)
@@ -183,12 +179,20 @@ internal sealed partial class AddressIndexer(
         {
             return new AddressIndex(Folder);
         }
-        catch (StorageException e) when (e.Fault is StorageFault.CorruptFile or StorageFault.VersionMismatch)
+        catch (StorageException e) when (e.Fault == StorageFault.CorruptFile)
         {
-            LogRebuilding(e.Rule);
-            Directory.Delete(Folder, recursive: true);
+            Discard(e.Rule);
             return new AddressIndex(Folder);
         }
+    }
+
+    /// <summary>It closes the index, because a running search would take an emptied one for complete.</summary>
+    private void Discard(string why)
+    {
+        LogRebuilding(why);
+        (AddressIndex? old, _index, _isDamaged) = (_index, null, false);
+        old?.Dispose();
+        Directory.Delete(Folder, recursive: true);
     }
 
     /// <summary>Reads blocks for one commit, from the first towards the last in either direction.</summary>

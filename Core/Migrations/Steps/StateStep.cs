@@ -9,39 +9,22 @@ using Cloud.Storage.Lmdb;
 namespace Cloud.Migrations.Steps;
 
 /// <summary>Formats 1 to 5 keep a state in LMDB, with all branches of its trie.</summary>
-/// <remarks>The new files grow beside the old one, which is deleted last, and only if they give its root.</remarks>
-internal sealed class StateStep : IMigrationStep
+/// <remarks>The old file goes only if the new ones give its root. Claims and provers have states too.</remarks>
+internal sealed class StateStep()
+    : LeaveLmdbStep(ReplicaFolder.StateOf(ReplicaFolder.Name), ReplicaFolder.FollowerName, "claim", "state")
 {
     // A block's record has its root, its hash and the number of changed accounts, and then the changed keys.
     private const int KeysAt = (2 * Hash256.Length) + sizeof(int);
 
-    public string Name => "converting the state";
+    public override string Name => "converting the state";
 
-    public IEnumerable<(string Path, long Bytes)> FindDue(string folder)
+    protected override void Convert(LmdbTransaction old, string path, Action<double> progress)
     {
-        // The last two are those of cloud claim and cloud prove.
-        string[] states = [ReplicaFolder.StateOf(ReplicaFolder.Name), ReplicaFolder.FollowerName, "claim", "state"];
-        return
-        [
-            .. from path in states.Select(name => Path.Combine(folder, name))
-               where LmdbEnvironment.Exists(path)
-               select (path, FileOf(path) is { Exists: true } file ? file.Length : 0),
-        ];
-    }
-
-    public void Run(string folder, string path, Action<double> progress)
-    {
-        progress(0);
-        LmdbEnvironment.CheckPages(path, StorageRemedy.Rebuild, long.MaxValue);
-        DeleteFiles(path, name => name is not (LmdbEnvironment.DataFileName or DirectoryLock.FileName));
         try
         {
-            LmdbOptions options = new() { IsReadOnly = true, Remedy = StorageRemedy.Rebuild };
-            using LmdbEnvironment old = LmdbEnvironment.Open(path, options);
-            using LmdbReadTransaction reading = old.BeginRead();
-            if (reading.FindDatabase("head") is { } names && Find(reading, names, "head"u8) is { } stored)
+            if (old.FindDatabase("head") is { } names && Find(old, names, "head"u8) is { } stored)
             {
-                Convert(reading, names, StateHead.Read(stored), path, progress);
+                Convert(old, names, StateHead.Read(stored), path, progress);
             }
         }
         catch (Exception damage) when (damage is InvalidDataException or StateCorruptException)
@@ -49,16 +32,7 @@ internal sealed class StateStep : IMigrationStep
             string rule = (damage as StateCorruptException)?.Rule ?? $"The state is damaged: {damage.Message}.";
             throw StorageDamage.Report(FileOf(path).FullName, rule, StorageRemedy.Rebuild);
         }
-
-        DeleteFiles(path, static name => name == "lock.mdb");
-        FileOf(path).Delete();
-        DurableFolder.Flush(path);
     }
-
-    private static FileInfo FileOf(string path) => new(Path.Combine(path, LmdbEnvironment.DataFileName));
-
-    private static void DeleteFiles(string path, Func<string, bool> isGone) =>
-        Array.ForEach([.. Directory.GetFiles(path).Where(file => isGone(Path.GetFileName(file)))], File.Delete);
 
     private static byte[]? Find(LmdbTransaction old, LmdbDatabase table, ReadOnlySpan<byte> key) =>
         old.TryGet(table, key, out ReadOnlySpan<byte> value) ? value.ToArray() : null;

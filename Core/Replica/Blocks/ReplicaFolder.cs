@@ -9,6 +9,9 @@ public static class ReplicaFolder
     /// <summary>The folder of the state that the prover derives from L1, in a data folder.</summary>
     public const string FollowerName = "follower";
 
+    /// <summary>The folder of the gateway's address index, in the replica's.</summary>
+    internal const string AddressesName = "addresses";
+
     /// <summary>The folder of the blocks before a snapshot, as far as they are restored.</summary>
     internal const string EarlierBlocksName = "earlier-blocks";
 

@@ -97,6 +97,13 @@ public sealed record FolderCheck(string Store, string Found, string? Remedy)
 
     private static string CheckStore(string dataFolder, string folder, CancellationToken cancellationToken)
     {
+        if (RocksStore.Exists(folder) && Path.GetFileName(folder) == ReplicaFolder.AddressesName)
+        {
+            using RocksStore index =
+                new(folder, RocksOptions.OfOneColumn(RemedyOf(dataFolder, folder)) with { IsReadOnly = true });
+            return Invariant($"{index.CheckRecords()} records");
+        }
+
         if (RocksStore.Exists(folder))
         {
             using WorldState world = WorldState.Open(folder, new WorldStateOptions { IsReadOnly = true });

@@ -20,6 +20,13 @@ internal sealed unsafe class RocksCursor(RocksStore store, nint handle, nint end
         return Arrive();
     }
 
+    /// <summary>Moves to the last key that is at most this one; false if there is none.</summary>
+    public bool SeekAtMost(ReadOnlySpan<byte> key)
+    {
+        RocksNative.SeekAtMost(handle, key, key.Length);
+        return Arrive();
+    }
+
     public bool MoveNext()
     {
         if (_isValid)

@@ -110,6 +110,9 @@ internal static unsafe partial class RocksNative
     [LibraryImport(Library, EntryPoint = "rocksdb_iter_seek")]
     public static partial void Seek(nint cursor, ReadOnlySpan<byte> key, nint length);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_iter_seek_for_prev")]
+    public static partial void SeekAtMost(nint cursor, ReadOnlySpan<byte> key, nint length);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_iter_next")]
     public static partial void Next(nint cursor);
 

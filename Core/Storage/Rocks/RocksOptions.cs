@@ -12,4 +12,7 @@ internal sealed record RocksOptions(ImmutableArray<(string Name, string Options)
 
     /// <summary>Whether a commit waits for the disk. A killed process loses no commit either way.</summary>
     public bool Syncs { get; init; } = true;
+
+    /// <summary>For a store with one column, which is read mostly in ranges.</summary>
+    public static RocksOptions OfOneColumn(string remedy) => new([("default", "")], remedy);
 }

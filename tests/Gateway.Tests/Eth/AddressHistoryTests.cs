@@ -172,7 +172,6 @@ public sealed class AddressHistoryTests
         await chain.Services.GetServices<IHostedService>().OfType<DutyHost>().Single(host => host.Service == first)
             .StopAsync(Token);
         AddressIndex index = CatchUp(chain);
-        index.Clear();
         index.Add([], new IndexedRange(0, 2, Keccak256.OfEmpty), 0);
         first.Dispose();
         string folder = Path.Combine(chain.Node.Options.DataFolder, AddressIndexer.FolderName);
@@ -182,7 +181,7 @@ public sealed class AddressHistoryTests
         }
         else if (state == "damaged")
         {
-            await File.WriteAllTextAsync(Path.Combine(folder, "data.mdb"), new string('x', 20_000), Token);
+            await File.WriteAllTextAsync(Path.Combine(folder, "CURRENT"), new string('x', 20_000), Token);
         }
 
         AlarmRegistry alarms = new(TimeProvider.System);
@@ -203,7 +202,8 @@ public sealed class AddressHistoryTests
         AddressIndex damaged = CatchUp(chain);
         AddressHistory running = new(damaged, new ChainReader(chain.Node), Token);
 
-        MappedFile.Flip(Path.Combine(chain.Node.Options.DataFolder, AddressIndexer.FolderName), Receiver.ToArray());
+        damaged.Store.Flush();
+        MappedFile.Flip(damaged.Store.Directory, Receiver.ToArray()[^4..], "*.sst");
 
         Assert.Equal([hash.ToString()], Hashes(await chain.ResultAsync(Before, Receiver.ToString(), 0, 10)));
         Assert.NotSame(damaged, CatchUp(chain));

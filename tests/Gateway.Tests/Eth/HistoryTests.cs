@@ -52,7 +52,9 @@ public sealed class HistoryTests
         (string logged, _) = await GrowAsync(chain);
         ulong block = chain.Node.View.FindTransaction(Hash256.Parse(logged))!.Block.Number;
         AddressIndexer indexer = chain.Services.GetRequiredService<AddressIndexer>();
-        indexer.Index?.Clear();
+
+        // An index of another chain is built again.
+        indexer.Index?.Add([], new IndexedRange(0, 2, default), 0);
         do
         {
             JsonElement page = await chain.ResultAsync("ots_searchTransactionsBefore", $"{chain.User(0)}", 0, 100);

@@ -1,10 +1,13 @@
+using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text.Json;
+using Cloud.Gateway.Addresses;
 using Cloud.Harness;
 using Cloud.L1.JsonRpc;
 using Cloud.Migrations;
 using Cloud.Protocol.Deposits;
+using Cloud.Protocol.Primitives;
 using Cloud.Replica.Recovery;
 using Cloud.Settlement.Watching;
 using Cloud.Storage;
@@ -37,6 +40,32 @@ public sealed class MigrationTests : IDisposable
         Assert.True(found.Count > 1);
         Assert.All(found, one => Assert.Equal(Verify(data), one));
         Assert.True(new FolderMigration(data).Check());
+    }
+
+    [Theory]
+    [InlineData("19255904")]
+    [InlineData("30d341c2")]
+    public async Task The_address_index_keeps_its_entries(string release)
+    {
+        string data = await UnpackAsync(release);
+        string folder = Path.Combine(data, "replica", AddressIndexer.FolderName);
+        List<(Address Address, ulong Block)> entries = [];
+        using (LmdbEnvironment old = LmdbEnvironment.Open(folder, new() { IsReadOnly = true, Remedy = "None." }))
+        {
+            using LmdbReadTransaction read = old.BeginRead();
+            using LmdbCursor cursor = read.OpenCursor(read.FindDatabase("history")!.Value);
+            while (cursor.MoveNext())
+            {
+                ulong block = BinaryPrimitives.ReadUInt64BigEndian(cursor.Key[Address.Length..]);
+                entries.Add((new Address(cursor.Key[..Address.Length]), block));
+            }
+        }
+
+        new FolderMigration(data).Run();
+
+        using AddressIndex index = new(folder);
+        Assert.InRange(index.ReadRange()!.High, entries.Max(static one => one.Block), ulong.MaxValue);
+        Assert.All(entries, one => Assert.Equal(one.Block, index.FindNearest(one.Address, one.Block, true)?.Block));
     }
 
     [Theory]
@@ -124,7 +153,8 @@ public sealed class MigrationTests : IDisposable
         StoredInbox stored = new(store);
         Inbox inbox = Inbox.Empty.Add(first).Add(second);
         Assert.Equal([(first, inbox.HashAt(1)), (second, inbox.InHash)], [stored.Read(1), stored.Read(2)]);
-        Assert.Equal([1UL, 2UL], [stored.Find(inbox.HashAt(1)), stored.Find(second.Alias!.Value)]);
+        Assert.Equal(1UL, stored.Find(inbox.HashAt(1)));
+        Assert.Equal(second.ToTransaction(inbox.InHash).Hash, stored.Resolve(second.Alias!.Value));
 
         static (byte[], byte[]?) OldRecordOf(InboxMessage message) => (
             RecordKey.Of(4, message.Index),
