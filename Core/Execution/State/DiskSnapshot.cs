@@ -135,17 +135,18 @@ internal sealed class DiskSnapshot(DiskState disk) : IDisposable
         return count;
     }
 
-    /// <summary>The last upper branch that was stored at a place, without its reference; null for none.</summary>
-    public TrieBranch? FindBranch(in LeafKey place, int depth) =>
-        _store.Get(StateLayout.Rest, StateLayout.Branch(in place, depth)) is not { } stored ? null
+    /// <summary>The last branch of a kind that was stored at a place, without its reference; null for none.</summary>
+    public TrieBranch? FindBranch(in LeafKey place, int depth, bool isUpper) =>
+        _store.Get(StateLayout.Rest, StateLayout.Branch(in place, depth, isUpper)) is not { } stored ? null
         : stored.Length == Unsafe.SizeOf<BranchRecord>() ? new(depth, MemoryMarshal.Read<BranchRecord>(stored))
         : throw new StateCorruptException($"A branch's record has {stored.Length} bytes.");
 
     public TrieBranch? FindCached(in LeafKey place, int depth, in NodeReference reference) =>
         UsesCache ? disk.Branches.Find(disk.PlaceOf(in place, depth), depth, in reference) : null;
 
-    public void Cache(in LeafKey place, TrieBranch branch) =>
-        disk.Branches.Put(disk.PlaceOf(in place, branch.From), branch);
+    /// <remarks>Only a commit stores an upper branch, because this snapshot may be of an older block.</remarks>
+    public void Cache(in LeafKey place, TrieBranch branch, bool isOnDisk) =>
+        disk.Cache(in place, branch, isOnDisk || branch.IsUpper);
 
     public void Dispose() => _store.Dispose();
 

@@ -6,12 +6,16 @@ using Cloud.Storage.Rocks;
 
 namespace Cloud.Execution.State;
 
-/// <summary>A state's folder: leaves, code, old values and upper branches. Thread-safe, with one writer.</summary>
+/// <summary>A state's folder: leaves, code, old values and branches. Thread-safe, with one writer.</summary>
 internal sealed class DiskState : IDisposable
 {
+    // About 5 MB.
+    private const int BranchesPerCommit = 8192;
+
     private static int s_opened;
 
     private readonly int _id = Interlocked.Increment(ref s_opened);
+    private readonly bool _isReadOnly;
     private volatile StateExtent? _extent;
     private volatile bool _isWriting;
     private long _commits;
@@ -19,7 +23,7 @@ internal sealed class DiskState : IDisposable
     /// <exception cref="StorageException">The folder is in use or damaged.</exception>
     public DiskState(string directory, WorldStateOptions options)
     {
-        Branches = options.Branches;
+        (Branches, _isReadOnly) = (options.Branches, options.IsReadOnly);
         bool syncs = options.SyncMode != LmdbSyncMode.None;
         Store = new RocksStore(directory, StateLayout.Options with { IsReadOnly = options.IsReadOnly, Syncs = syncs });
         try
@@ -50,11 +54,18 @@ internal sealed class DiskState : IDisposable
     /// <exception cref="StateUnavailableException">The block is not in the history.</exception>
     public byte[] Read(ulong block, in LeafKey key)
     {
+        LeafCache.Version version = new(_id, Commits, block);
+        if (LeafCache.Find(in version, in key) is { } known)
+        {
+            return known;
+        }
+
         // The head needs no snapshot, if no commit has begun by the end of the read.
-        byte[]? value = Store.Get(StateLayout.Leaves, LeafKey.AsSpan(in key));
+        byte[] value = Store.Get(StateLayout.Leaves, LeafKey.AsSpan(in key)) ?? [];
         if (!_isWriting && block == (_extent?.Head.BlockNumber ?? 0))
         {
-            return value ?? [];
+            LeafCache.Put(in version, in key, value);
+            return value;
         }
 
         using DiskSnapshot snapshot = new(this);
@@ -103,12 +114,33 @@ internal sealed class DiskState : IDisposable
         {
             if (node is TrieBranch branch)
             {
-                Branches.Put(PlaceOf(in place, node.From), branch);
+                Cache(in place, branch, isOnDisk: branch.IsUpper || batch.HasLowerBranches);
             }
 
             node.Release();
         }
     }
 
-    public void Dispose() => Store.Dispose();
+    public void Cache(in LeafKey place, TrieBranch branch, bool isOnDisk) =>
+        Branches.Put(PlaceOf(in place, branch.From), branch, place.Owner, isOnDisk || _isReadOnly ? 0 : _id);
+
+    /// <summary>Stores the cached lower branches, so that the next start need not make them from leaves.</summary>
+    public void Dispose()
+    {
+        try
+        {
+            foreach ((Hash256, TrieBranch)[] some in Branches.TakeMissing(_id).Chunk(BranchesPerCommit))
+            {
+                using StateBatch batch = new(this);
+                Array.ForEach(some, one => batch.PutBranch(one.Item1, one.Item2));
+                batch.Commit(null);
+            }
+        }
+        catch (Exception failure) when (failure is StorageException or ObjectDisposedException)
+        {
+            // The leaves give them again.
+        }
+
+        Store.Dispose();
+    }
 }

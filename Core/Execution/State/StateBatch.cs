@@ -13,6 +13,9 @@ internal sealed class StateBatch(DiskState disk) : IDisposable
     /// <summary>The nodes that the disk can give after the commit, each with its place.</summary>
     public List<(LeafKey Place, TrieNode Node)> Nodes { get; } = [];
 
+    /// <summary>Whether it stores all new branches, as an import does, which makes each of them only once.</summary>
+    public bool HasLowerBranches { get; init; }
+
     /// <summary>An empty value deletes.</summary>
     public void PutLeaf(in LeafKey key, ReadOnlySpan<byte> value)
     {
@@ -32,16 +35,19 @@ internal sealed class StateBatch(DiskState disk) : IDisposable
 
     public void Put(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) => _batch.Put(StateLayout.Rest, name, value);
 
+    public void PutBranch(in Hash256 owner, TrieBranch branch) => Put(
+        StateLayout.Branch(PlaceOf(in owner, branch), branch.From, branch.IsUpper),
+        MemoryMarshal.AsBytes([branch.Record]));
+
     /// <summary>Adds the new upper branches of a trie and of its accounts' storage. The caller adds leaves.</summary>
     public void PutTrie(in Hash256 owner, TrieNode? node)
     {
         if (node is TrieBranch { IsStored: false } branch)
         {
-            LeafKey place = new(owner, Nibbles.Prefix(in branch.Record.Path, branch.From));
-            Nodes.Add((place, branch));
-            if (branch.IsUpper)
+            Nodes.Add((PlaceOf(in owner, branch), branch));
+            if (branch.IsUpper || HasLowerBranches)
             {
-                Put(StateLayout.Branch(in place, branch.From), MemoryMarshal.AsBytes([branch.Record]));
+                PutBranch(in owner, branch);
             }
 
             foreach (TrieNode? child in branch.Nodes)
@@ -88,7 +94,7 @@ internal sealed class StateBatch(DiskState disk) : IDisposable
         }
     }
 
-    /// <summary>For <see cref="DiskState.Commit"/> alone.</summary>
+    /// <summary>For <see cref="DiskState"/> alone.</summary>
     public void Commit(StateExtent? extent)
     {
         if (extent is not null)
@@ -100,4 +106,7 @@ internal sealed class StateBatch(DiskState disk) : IDisposable
     }
 
     public void Dispose() => _batch.Dispose();
+
+    private static LeafKey PlaceOf(in Hash256 owner, TrieBranch branch) =>
+        new(owner, Nibbles.Prefix(in branch.Record.Path, branch.From));
 }

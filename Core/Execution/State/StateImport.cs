@@ -27,7 +27,7 @@ public sealed class StateImport : IDisposable
     public StateImport(string directory)
     {
         _disk = new DiskState(directory, new() { SyncMode = LmdbSyncMode.None, Branches = new BranchCache(1 << 20) });
-        Batch = new StateBatch(_disk);
+        Batch = NewBatch();
     }
 
     /// <summary>The next commit.</summary>
@@ -120,7 +120,7 @@ public sealed class StateImport : IDisposable
             Write(_accounts);
             _disk.Commit(Batch, null);
             Batch.Dispose();
-            (Batch, _length) = (new StateBatch(_disk), 0);
+            (Batch, _length) = (NewBatch(), 0);
         }
     }
 
@@ -155,6 +155,8 @@ public sealed class StateImport : IDisposable
             throw new InvalidDataException($"the slots of account {_slots.Owner} do not match its storage root");
         }
     }
+
+    private StateBatch NewBatch() => new(_disk) { HasLowerBranches = true };
 
     /// <summary>At most once for each trie and commit, because it reads the trie from the disk.</summary>
     private void Write(SortedLeaves? leaves)

@@ -17,7 +17,7 @@ internal static class StateLayout
     /// <summary>The column of each block's root, the keys that it has changed, and their values before.</summary>
     public const int History = 1;
 
-    /// <summary>The column of the head, the upper branches and the code.</summary>
+    /// <summary>The column of the head, the branches and the code.</summary>
     public const int Rest = 2;
 
     /// <summary>The bytes of a key of <see cref="ValueBefore"/> that precede its <see cref="LeafKey"/>.</summary>
@@ -41,7 +41,9 @@ internal static class StateLayout
 
     public static ReadOnlySpan<byte> Origin => "at origin"u8;
 
-    public static byte[] Branch(in LeafKey place, int depth) => [(byte)'b', (byte)depth, .. LeafKey.AsSpan(in place)];
+    /// <remarks>A lower branch is stored late, so it must not replace the upper one that has its place now.</remarks>
+    public static byte[] Branch(in LeafKey place, int depth, bool isUpper) =>
+        [(byte)(isUpper ? 'b' : 'l'), (byte)depth, .. LeafKey.AsSpan(in place)];
 
     public static byte[] Code(ReadOnlySpan<byte> hash) => [(byte)'c', .. hash];
 

@@ -19,20 +19,25 @@ public sealed class LargeStateTests : IDisposable
     private static WorldStateOptions Options =>
         new() { SyncMode = LmdbSyncMode.None, HistoryBlocks = 64, Branches = new BranchCache(4_000) };
 
+    private static WorldStateOptions WithLargeCache => Options with { Branches = new BranchCache(1 << 20) };
+
     private string Folder => Path.Combine(_folder.Path, "state");
 
     public void Dispose() => _folder.Dispose();
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public void Forks_deletions_cleared_storage_eviction_undoing_and_restarts_equal_a_plain_replay(int seed)
+    [InlineData(1, false)]
+    [InlineData(2, false)]
+    [InlineData(3, true)]
+    public void Forks_deletions_cleared_storage_eviction_undoing_and_restarts_equal_a_plain_replay(
+        int seed, bool cachesAll)
     {
         Random random = new(seed);
         List<PlainState> blocks = [];
         for (int start = 0; start < 5; start++)
         {
-            using WorldState world = WorldState.Open(Folder, Options);
+            // A small cache stores few branches at its end, so the next start finds some that are out of date.
+            using WorldState world = WorldState.Open(Folder, cachesAll && start % 2 == 0 ? WithLargeCache : Options);
             StateLayer tip = world.Flattened;
             for (int step = 0; step < 8; step++)
             {
@@ -57,6 +62,26 @@ public sealed class LargeStateTests : IDisposable
             blocks.RemoveRange(kept + 1, blocks.Count - kept - 1);
             Assert.Equal(blocks[kept].Root(), world.Flattened.StateRoot);
             world.Verify();
+        }
+    }
+
+    [Fact]
+    public void A_state_stores_its_lower_branches_when_it_is_closed_and_not_with_each_block()
+    {
+        using (WorldState first = WorldState.Open(Folder, WithLargeCache))
+        {
+            Assert.True(first.TryFlatten(first.Flattened.TryExtend(ChangesOf(new(1), 3 * Keys), 0)!, default));
+            Assert.Null(FindFirstLower(first));
+        }
+
+        using WorldState world = WorldState.Open(Folder, Options);
+        Assert.NotNull(FindFirstLower(world));
+        world.Verify();
+
+        static TrieBranch? FindFirstLower(WorldState state)
+        {
+            using DiskSnapshot disk = new(state.Disk);
+            return disk.FindBranch(default, 1, isUpper: false);
         }
     }
 

@@ -338,7 +338,7 @@ public sealed class WorldStateTests
     }
 
     [Fact]
-    public void A_state_whose_leaves_are_not_those_of_its_root_is_refused_when_it_is_opened()
+    public void A_state_whose_leaves_are_not_those_of_its_root_gives_no_root_above_them()
     {
         using TemporaryFolder folder = new();
         using (WorldState world = WorldState.Open(folder.Path, Options))
@@ -359,7 +359,11 @@ public sealed class WorldStateTests
             disk.Commit(batch, null);
         }
 
-        Assert.Throws<StateCorruptException>(() => WorldState.Open(folder.Path, Options));
+        using WorldState damaged = WorldState.Open(folder.Path, Options);
+        StateChanges above = new();
+        above.For(RandomChanges.AddressAt(7)).After = new Account(2, 0, Keccak256.OfEmpty);
+        Assert.Throws<StorageException>(() => damaged.Flattened.TryExtend(above, 1));
+        Assert.Throws<StateCorruptException>(damaged.Verify);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.State.Tries;
 
@@ -15,7 +16,7 @@ internal sealed class BranchCache(long bytes)
     private readonly Lock _gate = new();
     private int _hand;
 
-    /// <summary>For all states of the process. One of 20 million leaves fills 120 MiB.</summary>
+    /// <summary>For all states of the process. One of 20 million leaves fills 130 MiB.</summary>
     public static BranchCache Process { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16);
 
     /// <param name="place">A hash of the state and the place in it. A collision only costs time.</param>
@@ -35,7 +36,11 @@ internal sealed class BranchCache(long bytes)
         }
     }
 
-    public void Put(int place, TrieBranch branch)
+    /// <param name="place">As for <see cref="Find"/>.</param>
+    /// <param name="branch">The branch.</param>
+    /// <param name="owner">The hashed address whose storage has it; zero for the accounts.</param>
+    /// <param name="missingIn">The number of the state whose disk lacks it; 0 for none.</param>
+    public void Put(int place, TrieBranch branch, in Hash256 owner, int missingIn)
     {
         lock (_gate)
         {
@@ -47,7 +52,35 @@ internal sealed class BranchCache(long bytes)
 
             ref Entry entry = ref At(index);
             (entry.Place, entry.IsUsed, entry.Reference) = (place, true, branch.Reference);
+            (entry.Owner, entry.From, entry.MissingIn) = (owner, (byte)branch.From, missingIn);
             entry.Record = branch.Record;
+        }
+    }
+
+    /// <summary>Gives the branches that a state's disk lacks, each of them once.</summary>
+    public IEnumerable<(Hash256 Owner, TrieBranch Branch)> TakeMissing(int state)
+    {
+        int count;
+        lock (_gate)
+        {
+            count = _indexes.Count;
+        }
+
+        return Enumerable.Range(0, count).Select(Take).OfType<(Hash256, TrieBranch)>();
+
+        (Hash256, TrieBranch)? Take(int index)
+        {
+            lock (_gate)
+            {
+                ref Entry entry = ref At(index);
+                if (entry.MissingIn != state)
+                {
+                    return null;
+                }
+
+                entry.MissingIn = 0;
+                return (entry.Owner, new TrieBranch(entry.From, in entry.Record));
+            }
         }
     }
 
@@ -78,7 +111,10 @@ internal sealed class BranchCache(long bytes)
     private struct Entry
     {
         public int Place;
+        public int MissingIn;
         public bool IsUsed;
+        public byte From;
+        public Hash256 Owner;
         public NodeReference Reference;
         public BranchRecord Record;
     }

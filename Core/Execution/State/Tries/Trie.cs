@@ -179,8 +179,10 @@ internal sealed class Trie(DiskSnapshot? disk, Hash256 owner)
         }
 
         // A stored branch is never deleted, so it may be of an earlier trie.
-        TrieNode? node = mayBranch ? disk!.FindBranch(in place, depth) : null;
-        if (!Has(node, in reference))
+        TrieNode? node = null;
+        bool isOnDisk = mayBranch && (Has(node = disk!.FindBranch(in place, depth, isUpper: true), in reference)
+            || Has(node = disk.FindBranch(in place, depth, isUpper: false), in reference));
+        if (!isOnDisk)
         {
             disk!.Fill(_old, in place, depth, most: 16 * LeafRange.Most);
             node = Build(CollectionsMarshal.AsSpan(_old), depth);
@@ -198,7 +200,7 @@ internal sealed class Trie(DiskSnapshot? disk, Hash256 owner)
                 child?.IsStored = true;
             }
 
-            disk!.Cache(in place, branch);
+            disk!.Cache(in place, branch, isOnDisk);
         }
 
         node!.IsStored = true;

@@ -12,7 +12,7 @@ internal sealed class TrieBranch(int from, in BranchRecord record) : TrieNode(fr
 
     public int Depth => Record.Depth;
 
-    /// <summary>Only these are stored. Any other branch has at most 16 ranges, which give it again.</summary>
+    /// <summary>Each commit stores these. Any other branch has at most 16 ranges, which give it again.</summary>
     public bool IsUpper => Record.Branches != 0;
 
     public bool Has(int nibble) => Nodes[nibble] is not null || !Record.Children[nibble].IsEmpty;
