@@ -12,6 +12,7 @@ internal sealed class MarketChain(Market market) : IPostBlockRules
     // A part leaves the history before many follow, so that free pages do not make the state look larger.
     private const int BlocksPerPart = 16;
 
+    private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(2);
     private static readonly ChainSize Size = new(Blocks: 6000, Checkpoints: 600, Accounts: 0, Deposits: 1);
 
     // The machine shall limit the rate, not the gas target.
@@ -21,6 +22,23 @@ internal sealed class MarketChain(Market market) : IPostBlockRules
         Math.DivRem((int)context.Number - 1, BlocksPerPart) is (< Market.Parts and var part, 0)
             ? market.Part(part)
             : new StateChanges();
+
+    /// <summary>Lets the stores finish the merges that the making has left, which no running chain has.</summary>
+    internal static async Task RestAsync(MadeChain chain, CancellationToken token)
+    {
+        string[] stores = Directory.GetFiles(chain.Data, "CURRENT", SearchOption.AllDirectories);
+        await Task.WhenAll(stores.Select(store => RestAsync(Path.GetDirectoryName(store)!)));
+
+        async Task RestAsync(string folder)
+        {
+            using WorldState state = WorldState.Open(folder, new WorldStateOptions());
+            do
+            {
+                await Task.Delay(Quiet, token);
+            }
+            while (new DirectoryInfo(folder).GetFiles().Any(file => file.LastWriteTimeUtc + Quiet > DateTime.UtcNow));
+        }
+    }
 
     /// <summary>Finds the chain in a folder of made ones, or makes it there.</summary>
     internal static async Task<(MadeChain Chain, Market Market)> OpenAsync(

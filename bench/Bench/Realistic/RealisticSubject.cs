@@ -58,6 +58,7 @@ internal sealed class RealisticSubject : ISubject
         Say($"making {options.Entries:N0} accounts and slots in {options.Folder ?? folder}");
         (MadeChain chain, Market market) = await MarketChain.OpenAsync(
             options.Folder ?? folder, ((options.Entries - 1) / Market.EntriesOfHolder) + 1, token);
+        await MarketChain.RestAsync(chain, token);
         string first = Path.Combine(folder, "first");
         MadeChain.Copy(chain.Data, first);
         long size = new DirectoryInfo(Path.Combine(chain.Data, ReplicaFolder.FollowerName)).GetFiles()
