@@ -53,7 +53,7 @@ public sealed partial class PreconfClient
                 if (await VerifyAsync(anchor, hash, rung, status, token) is { } receipt)
                 {
                     bool isVetoed = options?.AllowVeto != true && rung != PreconfStatus.Finalized
-                        && await anchor.Contract.IsVetoedAsync();
+                        && (now.IsUnderVeto || await anchor.Contract.IsVetoedAsync());
                     RequireGood(hash, receipt.Status, receipt.Succeeded, isVetoed, options);
                     return receipt;
                 }
@@ -140,7 +140,7 @@ public sealed partial class PreconfClient
 
         if (isVetoed && wait?.AllowVeto != true)
         {
-            throw new VetoException($"{has}, but a prover has vetoed the chain. Wait for finalized.");
+            throw new VetoException($"{has}, but a prover has vetoed or disputes it. Wait for finalized.");
         }
     }
 

@@ -50,7 +50,7 @@ public enum PreconfStatus
 /// <param name="Status">The highest status that holds now.</param>
 /// <param name="BlockNumber">Null until its block is sealed.</param>
 /// <param name="Succeeded">Null until it has run.</param>
-/// <param name="IsUnderVeto">Whether a prover's veto stands, which can take the status back.</param>
+/// <param name="IsUnderVeto">Whether a prover's veto or dispute stands, which can take the status back.</param>
 /// <param name="Dropped">The reason for a drop; null for none.</param>
 /// <param name="Broken">Every promise that was ever broken, oldest first.</param>
 public sealed record TransactionProgress(

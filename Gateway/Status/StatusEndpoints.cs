@@ -319,10 +319,13 @@ internal sealed class StatusEndpoints(
         : book.Transaction(in hash) is { } document ? WithVeto(document)
         : Problems.NoTransaction(node.View, in hash);
 
+    /// <summary>Provers that dispute a block veto it in effect, before L1 has a proof that they could veto.</summary>
     private TransactionDocument WithVeto(TransactionDocument document) => document with
     {
         IsUnderVeto = document.State is not (TransactionState.Finalized or TransactionState.Dropped)
-            && services.GetService<ProvingMonitor>()?.Present is { Newest.IsVetoed: true },
+            && (services.GetService<ProvingMonitor>()?.Present is { Newest.IsVetoed: true }
+                || services.GetService<ReportBook>()?.DisputedBlock
+                    <= (document.Position?.Block?.Number ?? ulong.MaxValue)),
     };
 
     private object WithdrawalsAnswer(HttpContext context) =>

@@ -44,6 +44,12 @@ internal sealed class Disputes(Run run, PublicL1 l1, Site site, CloudCommand clo
 
         JsonNode found = await TriggerAsync(bug);
         await RequireStopAsync((ulong)found["block"]!);
+        if (bug.NamesTransaction)
+        {
+            JsonNode disputed = await Gateway.Node.GetAsync($"transactions/{found["transaction"]}", run.Token);
+            Require((bool?)disputed["isUnderVeto"] == true, "the status of the transaction shows the dispute");
+        }
+
         if (bug.IsInNode)
         {
             // A slot is built before it begins.

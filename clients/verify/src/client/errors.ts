@@ -33,8 +33,8 @@ export class VetoError extends Error {
   override readonly name = 'VetoError';
 
   constructor(readonly hash: Hash, readonly status: Status) {
-    super(`The transaction ${hash} is ${status}, but a prover has vetoed the chain, which can take it back. `
-      + 'Wait for finalized, and do not pay again.');
+    super(`The transaction ${hash} is ${status}, but a prover has vetoed or disputes it, which can take it `
+      + 'back. Wait for finalized, and do not pay again.');
   }
 }
 

@@ -32,7 +32,7 @@ export interface TransactionStatus {
   blockNumber: bigint | null;
   /** Null until it has run. */
   succeeded: boolean | null;
-  /** Whether a veto stands on L1, which can take back all that is not finalized. */
+  /** Whether a veto stands on L1, or the provers dispute its block. Either can take back what is not finalized. */
   isUnderVeto: boolean;
   /** Why it was dropped; null unless it is. */
   dropped: string | null;

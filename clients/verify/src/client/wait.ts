@@ -44,7 +44,7 @@ export function waitForVerified(
   const wanted = includes(known(parameters.status), 'proposed') ? parameters.status : 'proposed';
   const { hash } = parameters;
   let unconfirmedSince: number | undefined;
-  return until(gateway, { ...parameters, status: wanted }, async ({ status: claimed }, signal) => {
+  return until(gateway, { ...parameters, status: wanted }, async ({ status: claimed, isUnderVeto }, signal) => {
     const proof = await findProof(gateway, hash, wanted, claimed);
     if (proof === null) {
       return null;
@@ -59,7 +59,8 @@ export function waitForVerified(
     }
     const receipt = receiptOf(proof, verdict, hash, wanted);
     const asksL1 = receipt.status !== 'finalized' && parameters.allowVeto !== true;
-    requireGood(parameters, receipt.status, receipt.succeeded, asksL1 && await isVetoed(l1, rollup, signal));
+    const isObjected = asksL1 && (isUnderVeto || await isVetoed(l1, rollup, signal));
+    requireGood(parameters, receipt.status, receipt.succeeded, isObjected);
     return receipt;
   });
 }
