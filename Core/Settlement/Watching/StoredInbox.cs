@@ -28,12 +28,18 @@ internal sealed class StoredInbox(RecordStore store) : IInboxShelf
             writer.Write(message.Timestamp);
         }));
         yield return (RecordKey.Of(Indexes, inHash), RecordFields.Encode(writer => writer.Write(message.Index)));
-        if (message.Alias is { } alias)
+        foreach ((byte[] Key, byte[]? Value) alias in AliasOf(message, inHash))
         {
-            // An alias names its L1 block, and so all messages before it. No reorganisation changes what it leads to.
-            yield return (RecordKey.Of(Aliases, alias), message.ToTransaction(inHash).Hash.ToArray());
+            yield return alias;
         }
     }
+
+    /// <summary>The record of a message's alias, if it has one.</summary>
+    /// <remarks>An alias names its L1 block, and so all messages before it. No reorganisation changes it.</remarks>
+    public static (byte[] Key, byte[]? Value)[] AliasOf(InboxMessage message, Hash256 inHash) =>
+        message.Alias is { } alias
+            ? [(RecordKey.Of(Aliases, alias), message.ToTransaction(inHash).Hash.ToArray())]
+            : [];
 
     public bool Has(ulong index, Hash256 inHash) => store.Find(RecordKey.Of(Messages, index)) is { } value
         && value.AsSpan().StartsWith(Hash256.AsSpan(in inHash));

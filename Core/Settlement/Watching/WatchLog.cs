@@ -127,8 +127,10 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
         {
             changes.Add((RecordKey.Of(Blocks, block.Header.Number), WatchCodec.Encode(block)));
             changes.AddRange(IndexesOf(block));
+
+            // Nothing has checked these messages, so they give only names for lookups.
             changes.AddRange(block.Logs.SelectMany(log => RollupEvent.Read(log) is RollupEvent.DepositQueued queued
-                ? StoredInbox.RecordsOf(RollupState.MessageOf(queued, block.Header, log), queued.InHash)
+                ? StoredInbox.AliasOf(RollupState.MessageOf(queued, block.Header, log), queued.InHash)
                 : []));
         }
 

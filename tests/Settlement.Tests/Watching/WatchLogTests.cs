@@ -112,6 +112,7 @@ public sealed class WatchLogTests
         Assert.Equal(alias, state.Inbox.Resolve(alias));
         log.Prepend(new LogPart(2, 3, [second], []), [], new LogGap(2, 0));
         Assert.Equal(whole.Resolve(alias), state.Inbox.Resolve(alias));
+        Assert.False(log.Deposits.Has(2, whole.HashAt(2)));
     }
 
     [Fact]
