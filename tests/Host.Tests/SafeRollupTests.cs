@@ -107,6 +107,9 @@ public sealed class SafeRollupTests : IAsyncLifetime
         Assert.Equal((null, VaultContract.Address), (Deployment.FeeRecipient, Deployment.TipsTo));
         Assert.Equal(Payer.Address, (Deployment with { FeeRecipient = Payer.Address }).TipsTo);
         Assert.Equal(Owner.Address, (Deployment with { L1ChainId = 31337 }).TipsTo);
+        GenesisConfig funded =
+            Deployment.Genesis with { Accounts = [.. Deployment.Genesis.Accounts, new(Payer.Address, 1, 0, default)] };
+        Assert.Equal(Owner.Address, (Deployment with { Genesis = funded }).TipsTo);
         Assert.Empty(await RunningGate.ReadAsync(_safe.L1.Client, await ReadGovernanceAsync(), OwnKeys.None, _token));
 
         // A cluster's process does not begin to speak with a database that it cannot authenticate.

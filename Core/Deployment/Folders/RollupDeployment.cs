@@ -35,12 +35,13 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
     /// <summary>Who gets the tips of this folder's slots on L2; null leaves that to the node's settings.</summary>
     /// <remarks>
     /// Tips that pass the vault and the treasury reach an owner that is a contract of L1 too, and follow a change of
-    /// the treasury's recipient.
+    /// the treasury's recipient. No node empties the vault of a rollup with unbacked ETH.
     /// </remarks>
     internal Address? TipsTo => FeeRecipient
         ?? (Owner is null || RollupPlan.IsDevelopmentChain(L1ChainId) || VaultContract.TreasuryOf(Genesis) is null
-            ? Owner
-            : VaultContract.Address);
+            || !Genesis.UnbackedEther.IsZero
+                ? Owner
+                : VaultContract.Address);
 
     /// <summary>The timelock through which the rollup changes; null for an immutable rollup.</summary>
     public Address? Governor { get; init; }
