@@ -146,6 +146,10 @@ internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistr
                 IsPrivileged(key) ? key with { Hash = KeyCache.HashOf(KeyCache.NewSecret()) } : key)],
         };
 
+        // The node may have run after the backup, so its webhooks get reset, as after a crash.
+        WebhookQueue queue = archive.Queue.State with { Through = DateTimeOffset.UnixEpoch };
+        archive = archive with { Queue = archive.Queue with { State = queue } };
+
         // The grains of an old copy may be a few changes ahead of its file, which must win all the same.
         Write(file, archive with { Config = new(archive.Config.Version + ChangesAhead, config) });
         return [.. config.Keys.Where(IsPrivileged).Select(static key => key.Id)];

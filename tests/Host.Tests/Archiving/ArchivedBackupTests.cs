@@ -65,6 +65,7 @@ public sealed class ArchivedBackupTests : IDisposable
         Assert.Equal("acme", Assert.Single(payments.All).Owner);
         TenantArchive tenants = TenantBackup.Load(TenantsOf(restored))!;
         Assert.Equal("the sponsor's", tenants.Sponsor.State.Secret);
+        Assert.NotNull(tenants.Queue.State.Through);
         Assert.NotEqual(admin.Hash, Assert.Single(tenants.Config.State.Keys).Hash);
     }
 
