@@ -114,7 +114,7 @@ else
   check progress STALL NO_RESTART
   check progress CHANGE GONE STALL NO_STAND_IN CHUNKS=1
 
-  # No rule for passing a lock holds. The last one does, but only while no key moves.
+  # The rules for passing a lock that fail, and one that holds while no key forgets a promise.
   model=locks.pml
   check honestSafe ALWAYS RIVALS=2
   check progress BOUND RIVALS=2
@@ -124,8 +124,6 @@ else
   optimise=-O1 check holds PROMISE CHANGE RIVALS=2
   check holds PROMISE F=3 RIVALS=2
   check honestSafe PROMISE MOVE RIVALS=2
-  check progress PROMISE MOVE MOVED_WAITS RIVALS=2
-  check passingCosts PROMISE MOVE MOVED_IS_FREE F=3 RIVALS=2
 fi
 
 echo "$passed passed, $failed failed"

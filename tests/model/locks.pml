@@ -31,10 +31,9 @@
  * With CHANGE, a new key has the seat of any one honest member when the faulty one falls silent. It cannot lock what
  * the old committee has decided, except with SUCCESSORS_LOCK.
  *
- * With MOVE, one honest key goes on at another host, which has another archive. It keeps its votes and sign-offs here,
- * and lacks its locks and what it has promised since its history was exported. It then signs off like any member. With
- * MOVED_WAITS it signs off nothing for this place. With MOVED_IS_FREE it marks its sign-offs, and no contract judges
- * those. PROMISE holds only without MOVE. Each other name that an #if tests weakens one rule.
+ * With MOVE, one honest key goes on at another host, with a history that was exported before its promises and without
+ * its locks. PROMISE therefore needs an export that ends the key's promising. Each other name that an #if tests
+ * weakens one rule.
  *
  * The model leaves out blobs, batches, ancestors that L1 lacks, how the contract learns that a rival was ruled out, and
  * that a later committee with other keys passes a lock for free.
@@ -92,8 +91,6 @@ bit late;                        /* it came with its lock */
 /* Rule 9. Rival 3 is the one of a restart after the faulty member has fallen silent. */
 #if defined(ALWAYS)
 #define MAY_SIGN_OFF(m, x) 1
-#elif defined(MOVED_WAITS)
-#define MAY_SIGN_OFF(m, x) ((SET(m, PLEDGE) & OTHERS(x)) == 0 && !HAS(m, MOVED, 0))
 #elif defined(PROMISE)
 #define MAY_SIGN_OFF(m, x) ((SET(m, PLEDGE) & OTHERS(x)) == 0)
 #else
@@ -172,11 +169,7 @@ inline use(absent, kind, x) {
 /* found: the contract would slash member m. */
 inline judge(m) {
 #if defined(PROMISE)
-    found = taken != NONE && HAS(m, SIGN_OFF, taken) && ((SET(m, PLEDGE) | SET(m, FORGOTTEN)) & OTHERS(taken)) != 0;
-#ifdef MOVED_IS_FREE
-    found = found && m < H && !HAS(m, MOVED, 0);       /* a faulty member says that it has moved */
-#endif
-    skip
+    found = taken != NONE && HAS(m, SIGN_OFF, taken) && ((SET(m, PLEDGE) | SET(m, FORGOTTEN)) & OTHERS(taken)) != 0
 #elif defined(LANDED) && defined(JUDGE_SIGN_OFFS_ONLY)
     found = taken != NONE && HAS(m, SIGN_OFF, taken) && (SET(m, VOTE) & OTHERS(taken)) != 0
 #elif defined(LANDED)
