@@ -73,7 +73,7 @@ internal static class NodeAlarms
         "Run the standby's provers, which decide a lone veto, and keep them running while it stands. If the veto is a "
         + "mistake, its prover ends it with cloud prove lift. The owner can replace that prover only once the standby "
         + "has upheld the proof. Of two vetoes one must be lifted, unless a council acts. If a proof is held "
-        + "for the close delay, the transactions since are lost.");
+        + "for the close delay, the blocks since are taken back, and their transactions run again.");
 
     public static AlarmKind ProofUnverified { get; } = new(
         "proof-unverified",
