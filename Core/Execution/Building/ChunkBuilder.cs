@@ -268,6 +268,7 @@ public sealed partial class ChunkBuilder : IDisposable
         long start = _time.GetTimestamp();
         ChunkPrefix prefix = _execution.Close();
         TimeSpan took = _time.GetElapsedTime(start);
+        _pace.Closed(took);
 
         // What closing took is taken off the next flashblock's time, so that it closes on time, not begins to.
         _reserve = took < LongestReserve ? took : LongestReserve;

@@ -29,10 +29,13 @@ public sealed class FlashblockPaceTests
     }
 
     [Theory]
-    [InlineData(100, 100, 100)]
-    [InlineData(1_000, 100, 110)]
-    [InlineData(10_000, 39, 50)]
-    public void The_more_transactions_come_the_fewer_flashblocks_show_them(int eachSecond, int least, int most)
+    [InlineData(100, 0, 100, 100)]
+    [InlineData(1_000, 0, 100, 110)]
+    [InlineData(10_000, 0, 39, 50)]
+    [InlineData(150, 200, 150, 150)]
+    [InlineData(150, 1_000, 100, 110)]
+    public void The_more_transactions_come_and_the_slower_roots_are_the_fewer_flashblocks_show_them(
+        int eachSecond, int rootMicroseconds, int least, int most)
     {
         FlashblockPace pace = new(Spacing, _time);
         (int waiting, int closed) = (0, 0);
@@ -43,6 +46,7 @@ public sealed class FlashblockPaceTests
             if (pace.Left <= TimeSpan.Zero)
             {
                 pace.Closing(waiting);
+                pace.Closed(TimeSpan.FromMicroseconds(rootMicroseconds));
                 (waiting, closed) = (0, closed + 1);
             }
         }
