@@ -338,30 +338,23 @@ public sealed class WorldStateTests
     }
 
     [Fact]
-    public void A_state_whose_leaves_are_not_those_of_its_root_gives_no_root_above_them()
+    public void A_state_whose_leaves_are_not_those_of_its_root_is_refused_when_it_is_opened()
     {
         using TemporaryFolder folder = new();
-        using (WorldState world = WorldState.Open(folder.Path, Options))
-        {
-            StateChanges changes = new();
-            for (int i = 0; i < RandomChanges.AddressCount; i++)
-            {
-                changes.For(RandomChanges.AddressAt(i)).After = new Account(1, (ulong)i, Keccak256.OfEmpty);
-            }
+        StoreAndLoseOne(folder.Path, RandomChanges.AddressCount);
 
-            Assert.True(world.TryFlatten(world.Flattened.TryExtend(changes, 0)!, default));
-        }
+        Assert.Throws<StateCorruptException>(() => WorldState.Open(folder.Path, Options));
+    }
 
-        using (DiskState disk = new(folder.Path, Options))
-        {
-            using StateBatch batch = new(disk);
-            batch.PutLeaf(new LeafKey(default, StateKeys.OfAddress(RandomChanges.AddressAt(7))), []);
-            disk.Commit(batch, null);
-        }
+    [Fact]
+    public void A_large_state_gives_no_root_above_leaves_that_are_not_those_of_its_branches()
+    {
+        using TemporaryFolder folder = new();
+        Address lost = StoreAndLoseOne(folder.Path, accounts: 1000);
 
         using WorldState damaged = WorldState.Open(folder.Path, Options);
         StateChanges above = new();
-        above.For(RandomChanges.AddressAt(7)).After = new Account(2, 0, Keccak256.OfEmpty);
+        above.For(lost).After = new Account(2, 0, Keccak256.OfEmpty);
         Assert.Throws<StorageException>(() => damaged.Flattened.TryExtend(above, 1));
         Assert.Throws<StateCorruptException>(damaged.Verify);
     }
@@ -382,4 +375,27 @@ public sealed class WorldStateTests
     }
 
     private static ulong Balance(IStateReader view, Address address) => view.TryGetAccount(in address, out Account account) ? account.Balance.U0 : 0;
+
+    /// <summary>Stores a state, and deletes one account's leaf behind its back.</summary>
+    /// <returns>That account.</returns>
+    private static Address StoreAndLoseOne(string folder, int accounts)
+    {
+        Address[] addresses = [.. Enumerable.Range(0, accounts).Select(static i => Address.Parse($"{i:x40}"))];
+        using (WorldState world = WorldState.Open(folder, Options))
+        {
+            StateChanges changes = new();
+            for (int i = 0; i < accounts; i++)
+            {
+                changes.For(addresses[i]).After = new Account(1, (ulong)i, Keccak256.OfEmpty);
+            }
+
+            Assert.True(world.TryFlatten(world.Flattened.TryExtend(changes, 0)!, default));
+        }
+
+        using DiskState disk = new(folder, Options);
+        using StateBatch batch = new(disk);
+        batch.PutLeaf(new LeafKey(default, StateKeys.OfAddress(addresses[7])), []);
+        disk.Commit(batch, null);
+        return addresses[7];
+    }
 }

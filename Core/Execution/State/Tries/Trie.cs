@@ -178,10 +178,8 @@ internal sealed class Trie(DiskSnapshot? disk, Hash256 owner)
             return cached;
         }
 
-        // A stored branch is never deleted, so it may be of an earlier trie.
-        TrieNode? node = null;
-        bool isOnDisk = mayBranch && (Has(node = disk!.FindBranch(in place, depth, isUpper: true), in reference)
-            || Has(node = disk.FindBranch(in place, depth, isUpper: false), in reference));
+        TrieNode? node = mayBranch ? FindStored(in place, depth, in reference) : null;
+        bool isOnDisk = node is not null;
         if (!isOnDisk)
         {
             disk!.Fill(_old, in place, depth, most: 16 * LeafRange.Most);
@@ -205,6 +203,20 @@ internal sealed class Trie(DiskSnapshot? disk, Hash256 owner)
 
         node!.IsStored = true;
         return node;
+    }
+
+    /// <remarks>A stored branch is never deleted, so it may be of an earlier trie.</remarks>
+    private TrieBranch? FindStored(in LeafKey place, int depth, in NodeReference reference)
+    {
+        TrieBranch? upper = disk!.FindBranch(in place, depth, isUpper: true);
+        if (Has(upper, in reference))
+        {
+            return upper;
+        }
+
+        // A root of few accounts is made from its leaves, so that opening the state checks them.
+        TrieBranch? lower = IsAccounts && depth == 0 ? null : disk.FindBranch(in place, depth, isUpper: false);
+        return Has(lower, in reference) ? lower : null;
     }
 
     private bool Has(TrieNode? node, in NodeReference reference)
