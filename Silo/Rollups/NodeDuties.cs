@@ -63,8 +63,7 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
     /// <summary>Has the treasury repay a role's workers, where fees reach it.</summary>
     public void AddRepayments(IServiceCollection services, RepaymentService.Plan plan)
     {
-        if (silo.CollectsFees && node.Deployment.Genesis is { UnbackedEther.IsZero: true } genesis
-            && VaultContract.TreasuryOf(genesis) is { } treasury)
+        if (silo.CollectsFees && VaultContract.PaidTreasuryOf(node.Deployment.Genesis) is { } treasury)
         {
             RepaymentKeeper claims = new(_senders.Keeper, node.Deployment.L1ChainId, treasury);
             services.AddDuties(all => ActivatorUtilities.CreateInstance<RepaymentService>(

@@ -34,8 +34,8 @@ internal sealed partial class VaultService(
         L1Sender sender,
         Func<IServiceProvider, Func<bool>> isDuty)
     {
-        if (deployment is { Portal: { } portal, Genesis: { UnbackedEther.IsZero: true } genesis }
-            && VaultContract.TreasuryOf(genesis) is not null)
+        if (deployment is { Portal: { } portal, Genesis: var genesis }
+            && VaultContract.PaidTreasuryOf(genesis) is not null)
         {
             services.AddDuties(all =>
             {

@@ -38,10 +38,9 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
     /// the treasury's recipient. No node empties the vault of a rollup with unbacked ETH.
     /// </remarks>
     internal Address? TipsTo => FeeRecipient
-        ?? (Owner is null || RollupPlan.IsDevelopmentChain(L1ChainId) || VaultContract.TreasuryOf(Genesis) is null
-            || !Genesis.UnbackedEther.IsZero
-                ? Owner
-                : VaultContract.Address);
+        ?? (Owner is null || RollupPlan.IsDevelopmentChain(L1ChainId) || VaultContract.PaidTreasuryOf(Genesis) is null
+            ? Owner
+            : VaultContract.Address);
 
     /// <summary>The timelock through which the rollup changes; null for an immutable rollup.</summary>
     public Address? Governor { get; init; }

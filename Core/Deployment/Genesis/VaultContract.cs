@@ -47,6 +47,11 @@ public static class VaultContract
                 : null;
     }
 
+    /// <summary>The treasury to which nodes empty the vault.</summary>
+    /// <returns>Null also for a rollup with unbacked ETH, whose fees would be paid out of others' deposits.</returns>
+    public static Address? PaidTreasuryOf(GenesisConfig genesis) =>
+        TreasuryOf(genesis) is { } treasury && genesis.UnbackedEther.IsZero ? treasury : null;
+
     /// <summary>The vault in block 0.</summary>
     internal static GenesisAccount InGenesis(Address treasury) => new(
         Address,
