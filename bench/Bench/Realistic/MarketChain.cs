@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Cloud.Deployment.Plans;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
@@ -13,6 +14,7 @@ internal sealed class MarketChain(Market market) : IPostBlockRules
     private const int BlocksPerPart = 16;
 
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LongestRest = TimeSpan.FromMinutes(30);
     private static readonly ChainSize Size = new(Blocks: 6000, Checkpoints: 600, Accounts: 0, Deposits: 1);
 
     // The machine shall limit the rate, not the gas target.
@@ -23,17 +25,25 @@ internal sealed class MarketChain(Market market) : IPostBlockRules
             ? market.Part(part)
             : new StateChanges();
 
-    /// <summary>Lets the stores finish the merges that the making has left, which no running chain has.</summary>
+    /// <summary>Lets the states finish the merges that the making has left, which no running chain has.</summary>
+    /// <remarks>The address index is a RocksDB store too, but opening it as a state would add columns to it.</remarks>
     internal static async Task RestAsync(MadeChain chain, CancellationToken token)
     {
-        string[] stores = Directory.GetFiles(chain.Data, "CURRENT", SearchOption.AllDirectories);
-        await Task.WhenAll(stores.Select(store => RestAsync(Path.GetDirectoryName(store)!)));
+        string index = AddressIndexMaker.FolderOf(chain);
+        await Task.WhenAll(Directory.GetFiles(chain.Data, "CURRENT", SearchOption.AllDirectories)
+            .Select(static file => Path.GetDirectoryName(file)!).Where(folder => folder != index).Select(RestAsync));
 
         async Task RestAsync(string folder)
         {
             using WorldState state = WorldState.Open(folder, new WorldStateOptions());
+            long start = Stopwatch.GetTimestamp();
             do
             {
+                if (Stopwatch.GetElapsedTime(start) > LongestRest)
+                {
+                    throw new TimeoutException($"{folder} still changes after {LongestRest.TotalMinutes} minutes.");
+                }
+
                 await Task.Delay(Quiet, token);
             }
             while (new DirectoryInfo(folder).GetFiles().Any(file => file.LastWriteTimeUtc + Quiet > DateTime.UtcNow));

@@ -14,12 +14,15 @@ internal static class AddressIndexMaker
 {
     private const int BlocksPerCommit = 4096;
 
+    internal static string FolderOf(MadeChain chain) =>
+        Path.Combine(chain.Data, ReplicaFolder.Name, AddressIndexer.FolderName);
+
     /// <summary>Indexes the blocks that the index lacks.</summary>
     internal static void Fill(MadeChain chain, CancellationToken token)
     {
         string replica = Path.Combine(chain.Data, ReplicaFolder.Name);
         using BlockStore store = BlockStore.OpenReadOnly(ReplicaFolder.BlocksOf(replica));
-        using AddressIndex index = new(Path.Combine(replica, AddressIndexer.FolderName));
+        using AddressIndex index = new(FolderOf(chain));
         int first = (int)((index.ReadRange()?.High + 1) ?? 0);
         foreach (int[] numbers in Enumerable.Range(first, (int)store.Head!.Value + 1 - first).Chunk(BlocksPerCommit))
         {
