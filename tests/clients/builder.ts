@@ -1,4 +1,4 @@
-// A minimal block builder without an EVM: first come, first served. See docs/operate/builders.md.
+// A minimal block builder without an EVM: first come, first served. See docs/reference/builder-api.md.
 // Usage: tsx builder.ts PORT SECRET_FILE CHAIN_ID. It prints each call of the Engine API as a line of JSON.
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import { readFileSync } from "node:fs";

@@ -5,7 +5,7 @@ using System.Text.Json;
 
 namespace Cloud.Gateway.Tests.Conformance;
 
-/// <summary>What ethereum/execution-apis' tests ask gets their answers, but for what docs/build/json-rpc.md names.</summary>
+/// <summary>What ethereum/execution-apis' tests ask gets their answers, but for what docs/reference/json-rpc.md names.</summary>
 [Trait("Category", "Conformance")]
 public sealed class ExecutionApisTests
 {
@@ -35,7 +35,7 @@ public sealed class ExecutionApisTests
     /// <summary>Fields that the specification leaves to the client.</summary>
     private static readonly FrozenSet<string> Optional = FrozenSet.ToFrozenSet(["deleteStrategy"]);
 
-    /// <summary>What has another answer here, by the reasons that docs/build/json-rpc.md gives.</summary>
+    /// <summary>What has another answer here, by the reasons that docs/reference/json-rpc.md gives.</summary>
     private static readonly FrozenSet<string> Named = FrozenSet.ToFrozenSet(
     [
         // Blob transactions belong to L1.
@@ -79,7 +79,7 @@ public sealed class ExecutionApisTests
         }
 
         string[] unnamed = [.. wrong.Where(exchange => !Named.Contains(exchange.Key)).Select(exchange => $"{exchange.Key}: {exchange.Value}")];
-        Assert.True(unnamed.Length == 0, $"wrong, and not named in docs/build/json-rpc.md:\n{string.Join('\n', unnamed)}");
+        Assert.True(unnamed.Length == 0, $"wrong, and not named in docs/reference/json-rpc.md:\n{string.Join('\n', unnamed)}");
         Assert.Empty(Named.Except(wrong.Keys));
     }
 
