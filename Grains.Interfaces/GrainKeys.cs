@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Grains.Interfaces;
 

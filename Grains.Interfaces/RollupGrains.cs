@@ -5,7 +5,6 @@ using Cloud.Grains.Interfaces.Faults;
 using Cloud.Grains.Interfaces.Publishing;
 using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Interfaces.Validators;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Grains.Interfaces;
 

@@ -1,9 +1,9 @@
 using System.Net.Sockets;
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Inputs;
 using Cloud.Gateway;
 using Cloud.L1.Keys;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Inputs;
 using Cloud.Silo.Hosting;
 
 namespace Cloud.Host;

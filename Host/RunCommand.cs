@@ -4,7 +4,6 @@ using Cloud.Cli.CommandLine;
 using Cloud.Deployment.Plans;
 using Cloud.L1.Keys;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Settlement.BlobStores;
 using Cloud.Testing.L1;

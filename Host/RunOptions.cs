@@ -4,7 +4,6 @@ using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Plans;
 using Cloud.L1.Transactions;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Silo.Roles;
 using Cloud.Silo.Rollups;

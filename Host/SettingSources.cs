@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Json;
 using Cloud.Cli.CommandLine;
-using Cloud.Protocol.Inputs;
+using Cloud.Ethereum.Inputs;
 using Cloud.Silo.Hosting;
 
 namespace Cloud.Host;

@@ -1,4 +1,4 @@
-using Cloud.Protocol.Inputs;
+using Cloud.Ethereum.Inputs;
 using Microsoft.Extensions.Options;
 
 namespace Cloud.Silo;

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Folders;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;

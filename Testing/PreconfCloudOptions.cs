@@ -1,5 +1,5 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 using Cloud.Testing.L1;
 using Microsoft.AspNetCore.Builder;

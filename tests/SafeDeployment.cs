@@ -1,7 +1,7 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 

@@ -1,5 +1,5 @@
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Cloud.Settlement.Promises;
 using static System.FormattableString;
 

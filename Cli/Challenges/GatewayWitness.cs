@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Cloud.Cli.Funds;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Promises;
 

@@ -1,6 +1,6 @@
 using System.CommandLine.Parsing;
 using System.Globalization;
-using Cloud.Protocol.Inputs;
+using Cloud.Ethereum.Inputs;
 using Cloud.Protocol.Time;
 
 namespace Cloud.Cli.CommandLine;

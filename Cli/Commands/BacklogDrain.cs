@@ -1,9 +1,9 @@
 using System.Text.Json;
 using Cloud.Cli.CommandLine;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.LatePublishing;
 using Spectre.Console;
 

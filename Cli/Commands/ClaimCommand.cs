@@ -5,7 +5,6 @@ using Cloud.Cli.Funds;
 using Cloud.Deployment.Folders;
 using Cloud.Execution.State;
 using Cloud.Migrations;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Following;

@@ -1,6 +1,6 @@
 using System.CommandLine;
+using Cloud.Ethereum.Inputs;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Inputs;
 
 namespace Cloud.Cli.Commands;
 

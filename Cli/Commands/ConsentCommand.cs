@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Commands;
 

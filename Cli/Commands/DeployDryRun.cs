@@ -1,8 +1,8 @@
 using System.Globalization;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Provisioning;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 using Spectre.Console;
 

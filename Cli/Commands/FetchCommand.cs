@@ -3,7 +3,6 @@ using Cloud.Cli.CommandLine;
 using Cloud.Deployment.Folders;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Joining;
 using Cloud.Storage;
 

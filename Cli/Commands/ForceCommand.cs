@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Bindings;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Commands;
 

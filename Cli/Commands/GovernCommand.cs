@@ -3,7 +3,6 @@ using System.CommandLine.Parsing;
 using Cloud.Cli.Funds;
 using Cloud.Cli.Governance;
 using Cloud.Deployment.Governance;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Commands;
 

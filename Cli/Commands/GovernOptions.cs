@@ -4,7 +4,6 @@ using Cloud.Cli.Governance;
 using Cloud.Deployment.Governance;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Commands;
 

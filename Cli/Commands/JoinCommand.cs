@@ -2,11 +2,11 @@ using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Joining;
 using Cloud.Storage;
 

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage;
 using Spectre.Console;
 

@@ -2,9 +2,9 @@ using System.CommandLine;
 using System.Globalization;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Load;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 using Spectre.Console;
 
 namespace Cloud.Cli.Commands;

@@ -2,7 +2,6 @@ using Cloud.Cli.Funds;
 using Cloud.Deployment.Folders;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Commands;
 

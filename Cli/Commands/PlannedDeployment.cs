@@ -5,7 +5,6 @@ using Cloud.Deployment.Folders;
 using Cloud.Deployment.Plans;
 using Cloud.Gateway.Status;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 using static System.FormattableString;
 

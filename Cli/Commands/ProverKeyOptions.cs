@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.Ethereum.Crypto;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Crypto;
 
 namespace Cloud.Cli.Commands;
 

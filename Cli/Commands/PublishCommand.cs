@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Commands;
 

@@ -5,7 +5,6 @@ using Cloud.Cli.Funds;
 using Cloud.Cli.Sites;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage;
 
 namespace Cloud.Cli.Commands;

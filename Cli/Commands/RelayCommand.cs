@@ -1,9 +1,9 @@
 using System.CommandLine;
+using Cloud.Ethereum.Inputs;
 using Cloud.Gateway;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Relays;
 using Cloud.Migrations;
-using Cloud.Protocol.Inputs;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Hosting;

@@ -5,7 +5,6 @@ using Cloud.Deployment.Governance;
 using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Keeping;
 
 namespace Cloud.Cli.Commands;

@@ -5,7 +5,7 @@ using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
 using Cloud.Cli.Governance;
 using Cloud.Deployment.Governance;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Cli.Commands;
 

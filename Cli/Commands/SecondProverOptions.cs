@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Deployment.Plans;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Commands;
 

@@ -3,7 +3,7 @@ using Cloud.Cli.CommandLine;
 using Cloud.Cli.Services;
 using Cloud.Cli.Sites;
 using Cloud.Deployment.Folders;
-using Cloud.Protocol.Inputs;
+using Cloud.Ethereum.Inputs;
 
 namespace Cloud.Cli.Commands;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Spectre.Console;
 
 namespace Cloud.Cli.Commands;

@@ -2,9 +2,9 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Cli.Funds;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 using Spectre.Console;
 
 namespace Cloud.Cli.Commands;

@@ -3,13 +3,12 @@ using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Validators;
+using Cloud.Ethereum.Inputs;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage;
 using Spectre.Console;
 

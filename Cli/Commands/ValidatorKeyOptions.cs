@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Cloud.Deployment.Folders;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage;
 
 namespace Cloud.Cli.Commands;

@@ -5,10 +5,10 @@ using Cloud.Cli.Funds;
 using Cloud.Cli.Governance;
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
+using Cloud.Ethereum.Inputs;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Inputs;
 using Cloud.Settlement.Vault;
 
 namespace Cloud.Cli.Commands;

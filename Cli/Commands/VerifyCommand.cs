@@ -1,11 +1,10 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Proving;
+using Cloud.Ethereum.Blocks;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Settlement.Slashing;
 using Cloud.Silo.Rollups;

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Commands;
 

@@ -6,7 +6,6 @@ using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Gateway.Status;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Snapshots;
 using Cloud.Settlement.BlobStores;

@@ -1,7 +1,6 @@
 using Cloud.Cli.CommandLine;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Funds;
 

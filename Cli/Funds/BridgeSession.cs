@@ -1,6 +1,5 @@
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Funds;
 

@@ -1,10 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Funds;
 

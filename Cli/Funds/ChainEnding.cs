@@ -1,9 +1,9 @@
 using System.Globalization;
 using Cloud.Cli.CommandLine;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Cli.Funds;

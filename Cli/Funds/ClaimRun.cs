@@ -1,10 +1,10 @@
 using Cloud.Bridge.Tokens;
 using Cloud.Bridge.Withdrawals;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.State;
 using Cloud.L1.Client;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Following;
 
 namespace Cloud.Cli.Funds;

@@ -1,8 +1,8 @@
 using Cloud.Bridge.Withdrawals;
 using Cloud.Cli.CommandLine;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.State;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Following;
 
 namespace Cloud.Cli.Funds;

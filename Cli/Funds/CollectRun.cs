@@ -1,8 +1,8 @@
 using Cloud.Bridge.Tokens;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Funds;
 

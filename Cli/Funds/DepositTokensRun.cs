@@ -1,9 +1,9 @@
 using Cloud.Bridge.Tokens;
 using Cloud.Cli.CommandLine;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Funds;
 

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Funds;
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Cli.Funds;
 

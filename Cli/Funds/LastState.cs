@@ -5,7 +5,6 @@ using Cloud.Execution.State;
 using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Following;

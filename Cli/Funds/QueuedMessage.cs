@@ -1,7 +1,6 @@
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Funds;
 

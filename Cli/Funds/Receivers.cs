@@ -1,7 +1,7 @@
 using Cloud.Bridge.Tokens;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Processing;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Funds;
 
@@ -57,7 +57,7 @@ internal static class Receivers
     {
         if ((await chain.CodeAsync(receiver, cancellationToken).ConfigureAwait(false)).IsEmpty)
         {
-            return (Protocol.Transactions.IntrinsicGas.Base, null);
+            return (Ethereum.Transactions.IntrinsicGas.Base, null);
         }
 
         // Not every node takes state overrides, so they are used only where they are needed.

@@ -8,7 +8,6 @@ using Cloud.Execution.Processing;
 using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Rollups;
 using Cloud.Silo.Rollups;
 

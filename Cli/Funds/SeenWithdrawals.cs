@@ -1,7 +1,7 @@
 using Cloud.Bridge.Withdrawals;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Verification;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Funds;
 

@@ -1,8 +1,8 @@
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Governance;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Bindings;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Cli.Funds;

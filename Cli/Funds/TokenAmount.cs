@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 using Cloud.Bridge.Tokens;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Cli.Funds;
 

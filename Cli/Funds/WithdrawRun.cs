@@ -3,10 +3,10 @@ using System.Text.Json;
 using Cloud.Bridge.Tokens;
 using Cloud.Bridge.Withdrawals;
 using Cloud.Cli.CommandLine;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Funds;
 

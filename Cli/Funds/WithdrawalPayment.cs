@@ -2,11 +2,11 @@ using System.Globalization;
 using Cloud.Bridge.Tokens;
 using Cloud.Bridge.Withdrawals;
 using Cloud.Cli.CommandLine;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Funds;
 

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using Cloud.Bridge.Tokens;
 using Cloud.Bridge.Withdrawals;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.State;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Funds;
 

@@ -2,8 +2,8 @@ using System.Globalization;
 using Cloud.Cli.Funds;
 using Cloud.Deployment.Fees;
 using Cloud.Deployment.Governance;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Time;
 
 namespace Cloud.Cli.Governance;

@@ -1,7 +1,6 @@
 using Cloud.Cli.Funds;
 using Cloud.Deployment.Governance;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Governance;
 

@@ -6,7 +6,6 @@ using Cloud.Deployment.Upgrades;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 using static Cloud.Deployment.Governance.GovernanceText;
 

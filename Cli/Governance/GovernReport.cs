@@ -1,6 +1,5 @@
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
-using Cloud.Protocol.Primitives;
 using static Cloud.Deployment.Governance.GovernanceText;
 
 namespace Cloud.Cli.Governance;

@@ -1,7 +1,6 @@
 using Cloud.Cli.Funds;
 using Cloud.L1.Client;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Governance;
 

@@ -1,5 +1,5 @@
 using Cloud.Deployment.Governance;
-using static Cloud.Protocol.Inputs.EtherAmount;
+using static Cloud.Ethereum.Inputs.EtherAmount;
 
 namespace Cloud.Cli.Governance;
 

@@ -1,9 +1,9 @@
 using Cloud.Cli.Funds;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Joining;
 using Cloud.Settlement.Proving;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Proving;
 

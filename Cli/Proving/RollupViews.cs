@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Governance;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 
 namespace Cloud.Cli.Proving;

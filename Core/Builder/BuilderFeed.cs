@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using Cloud.Duties;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Ordering;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Replica.Node;
 using Microsoft.Extensions.Logging;

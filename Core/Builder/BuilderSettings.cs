@@ -1,4 +1,4 @@
-using Cloud.Protocol.Inputs;
+using Cloud.Ethereum.Inputs;
 
 namespace Cloud.Builder;
 

@@ -2,9 +2,9 @@ using System.Net;
 using System.Net.WebSockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Ordering;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 using static System.FormattableString;
 
 namespace Cloud.Builder;

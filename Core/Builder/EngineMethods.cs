@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Ordering;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
 using Microsoft.Extensions.Logging;
@@ -74,7 +74,7 @@ internal sealed partial class EngineMethods(
 
     private async Task<JsonObject> SubmitAsync(Bytes raw) =>
         await replica.TransactionArrivedAsync(raw.Memory) is SubmitOutcome.Accepted
-            ? Result(Protocol.Crypto.Keccak256.Hash(raw.Span).ToString())
+            ? Result(Ethereum.Crypto.Keccak256.Hash(raw.Span).ToString())
             : Error(-32000, "The builder's mempool has the transaction already, or refuses it.");
 
     private JsonObject Begin(JsonElement state, JsonElement attributes)

@@ -1,11 +1,10 @@
 using System.Text.Json.Nodes;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Building;
 using Cloud.Execution.Ordering;
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Builder;
 

@@ -1,9 +1,8 @@
 using System.Text.Json;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Building;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 

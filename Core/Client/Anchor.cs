@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Nethereum.RPC.Eth.DTOs;
 using Nethereum.Signer;
 using Nethereum.Web3;
-using Signature = Cloud.Protocol.Crypto.Signature;
+using Signature = Cloud.Ethereum.Crypto.Signature;
 
 namespace Cloud.Client;
 

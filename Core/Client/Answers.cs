@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 using Nethereum.Web3;
 
 namespace Cloud.Client;

@@ -2,7 +2,6 @@ using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Nethereum.RPC.Eth.DTOs;
 using Nethereum.Web3;

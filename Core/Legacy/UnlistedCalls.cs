@@ -4,7 +4,6 @@ using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Legacy.Bindings;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Legacy;
 

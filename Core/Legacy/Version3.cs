@@ -1,8 +1,8 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Contracts;
 using Cloud.Legacy.Bindings;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Watching;
 

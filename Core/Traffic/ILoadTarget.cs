@@ -1,6 +1,3 @@
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
-
 namespace Cloud.Traffic;
 
 /// <summary>Where load goes.</summary>

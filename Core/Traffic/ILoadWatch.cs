@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Traffic;
 
 /// <summary>Is told of each transaction of a load, by several threads.</summary>

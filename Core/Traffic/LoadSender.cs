@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Transactions;
 
 namespace Cloud.Traffic;
 

@@ -1,6 +1,5 @@
 using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Traffic;
 

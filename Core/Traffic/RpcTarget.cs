@@ -1,7 +1,6 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Traffic;
 

@@ -1,6 +1,5 @@
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
 using Cloud.Storage;
 

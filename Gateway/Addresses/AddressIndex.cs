@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
 using Cloud.Storage;
 using Cloud.Storage.Rocks;

@@ -1,7 +1,6 @@
 using Cloud.Duties;
 using Cloud.Duties.Alarms;
 using Cloud.Gateway.Eth;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;

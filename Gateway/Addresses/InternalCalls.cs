@@ -1,12 +1,12 @@
 using System.Runtime.CompilerServices;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Tracing;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Addresses;

@@ -1,7 +1,7 @@
 using System.Text.Json;
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Addresses;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Cloud.Duties;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Inclusion;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
 

@@ -1,7 +1,6 @@
 using System.Text.Json;
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Eth;
@@ -247,7 +246,7 @@ internal sealed class BlockMethods(ChainReader chain)
     }
 
     private static ValueTask<RpcError?> GetRawBlock(RpcCall call) =>
-        WithNamedBlock(call, (block, writer) => writer.WriteHex(new Protocol.Blocks.Block(block.Header, block.Transactions).Encode()));
+        WithNamedBlock(call, (block, writer) => writer.WriteHex(new Ethereum.Blocks.Block(block.Header, block.Transactions).Encode()));
 
     private static ValueTask<RpcError?> GetRawHeader(RpcCall call) =>
         WithNamedBlock(call, (block, writer) => writer.WriteHex(block.Header.Encode()), isHeader: true);
@@ -255,7 +254,7 @@ internal sealed class BlockMethods(ChainReader chain)
     private static ValueTask<RpcError?> GetRawReceipts(RpcCall call) => WithNamedBlock(call, (block, writer) =>
     {
         writer.WriteStartArray();
-        foreach (Protocol.Blocks.Receipt receipt in block.Receipts)
+        foreach (Ethereum.Blocks.Receipt receipt in block.Receipts)
         {
             writer.WriteHex(receipt.Encode());
         }

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Gateway.Eth;
 
@@ -166,7 +166,7 @@ internal sealed record CallRequest(Address Sender, TransactionFields Fields, boo
                 UInt256 r = entry.Required<UInt256>("r"u8, RpcValues.TryReadUInt256);
                 UInt256 s = entry.Required<UInt256>("s"u8, RpcValues.TryReadUInt256);
                 Take(name, entry);
-                list.Add(new Authorization(chain, address, nonce, new Protocol.Crypto.Signature(r, s, parity is 1 or 28 ? (byte)1 : parity is 0 or 27 ? (byte)0 : byte.MaxValue)));
+                list.Add(new Authorization(chain, address, nonce, new Ethereum.Crypto.Signature(r, s, parity is 1 or 28 ? (byte)1 : parity is 0 or 27 ? (byte)0 : byte.MaxValue)));
             }
 
             return list.DrainToImmutable();

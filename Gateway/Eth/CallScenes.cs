@@ -1,9 +1,9 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Building;
 using Cloud.Execution.Processing;
 using Cloud.Execution.Simulation;
 using Cloud.Execution.State;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Eth;

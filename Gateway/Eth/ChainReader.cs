@@ -1,10 +1,10 @@
 using System.Globalization;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
 using Cloud.Execution.State;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;

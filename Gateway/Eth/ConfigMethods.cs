@@ -1,11 +1,11 @@
 using System.Buffers.Binary;
 using System.Text.Json;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Eth;

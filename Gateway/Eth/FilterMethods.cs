@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text.Json;
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Limits;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Eth;
 

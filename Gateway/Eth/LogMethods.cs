@@ -1,8 +1,7 @@
 using System.Text.Json;
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Blocks;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Eth;

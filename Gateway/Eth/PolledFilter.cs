@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Cloud.Duties.Memory;
+using Cloud.Ethereum.Blocks;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Blocks;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
 using Cloud.Replica.ForkChoice;

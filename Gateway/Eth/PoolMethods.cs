@@ -1,9 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Pool;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Gateway.Eth;
 

@@ -1,5 +1,5 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Proving;
 
 namespace Cloud.Gateway.Eth;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Eth;

@@ -1,7 +1,7 @@
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
 using Cloud.Execution.State;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Eth;
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Limits;
 using Cloud.Gateway.Subscriptions;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Eth;
 

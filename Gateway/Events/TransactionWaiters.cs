@@ -1,6 +1,4 @@
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Events;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;

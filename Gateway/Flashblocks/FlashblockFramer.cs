@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Blocks;
+using Cloud.Ethereum.Blocks;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
 using Cloud.Replica.Node;

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Duties.Memory;
 using Cloud.Gateway.Events;
 using Cloud.Gateway.Metrics;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Flashblocks;
 

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Flashblocks;
 

@@ -1,9 +1,9 @@
 using System.Text.Json;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
+using Cloud.Ethereum.Tries;
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
-using Cloud.Protocol.Tries;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Views;
 

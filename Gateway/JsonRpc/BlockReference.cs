@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Gateway.JsonRpc;
 
 /// <summary>Which block a caller means (EIP-1898).</summary>

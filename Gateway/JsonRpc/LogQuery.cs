@@ -1,5 +1,4 @@
 using Cloud.Execution.Blocks;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.JsonRpc;
 

@@ -1,6 +1,6 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Gateway.JsonRpc;
 

@@ -1,5 +1,5 @@
 using Cloud.Deployment.Validators;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Gateway.Operators;
 

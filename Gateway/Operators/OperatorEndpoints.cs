@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Cloud.Ethereum.Inputs;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Keys;
 using Cloud.Gateway.Limits;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Gateway.Webhooks;
-using Cloud.Protocol.Inputs;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Storage;
 using Cloud.Tenants;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 using Cloud.Tenants;
 
 namespace Cloud.Gateway.Operators;

@@ -1,5 +1,5 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Operators;
 

@@ -1,12 +1,11 @@
 using System.Text.Json;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.State;
 using Cloud.Gateway.Addresses;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Tracing;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Otterscan;
@@ -128,7 +127,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
         writer.WriteStartObject();
         writer.WriteStartObject("block"u8);
         BlockJson.WriteHeaderFields(writer, block, hasBloom: false);
-        writer.WriteQuantity("size"u8, (ulong)new Protocol.Blocks.Block(block.Header, block.Transactions).Encode().Length);
+        writer.WriteQuantity("size"u8, (ulong)new Ethereum.Blocks.Block(block.Header, block.Transactions).Encode().Length);
         writer.WriteNumber("transactionCount"u8, block.Transactions.Length);
         writer.WriteStartArray("uncles"u8);
         writer.WriteEndArray();

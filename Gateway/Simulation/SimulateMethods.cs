@@ -1,8 +1,8 @@
 using System.Text.Json;
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Evm;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Blocks;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Simulation;

@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Processing;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Gateway.Simulation;
 

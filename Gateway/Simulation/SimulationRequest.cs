@@ -4,7 +4,6 @@ using System.Text.Json;
 using Cloud.Execution.Simulation;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Simulation;
 

@@ -1,14 +1,14 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.Processing;
 using Cloud.Gateway.Addresses;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Views;
 using Cloud.Tenants;
 using NodeTag = Cloud.Replica.Views.BlockTag;

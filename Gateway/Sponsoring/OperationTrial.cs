@@ -1,4 +1,7 @@
 using System.Text;
+using Cloud.Ethereum;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
 using Cloud.Execution.Simulation;
@@ -6,9 +9,6 @@ using Cloud.Execution.State;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
 using Cloud.L1.Abi;
-using Cloud.Protocol;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Gateway.Sponsoring;
 

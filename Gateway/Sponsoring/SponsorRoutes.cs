@@ -1,9 +1,8 @@
+using Cloud.Ethereum.Inputs;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.Operators;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Status.Documents;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
 using Cloud.Tenants;
 using Microsoft.AspNetCore.Builder;

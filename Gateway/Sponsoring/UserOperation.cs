@@ -1,11 +1,11 @@
 using System.Text;
 using System.Text.Json;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
 using Cloud.L1.Abi;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Gateway.Sponsoring;
 

@@ -2,7 +2,6 @@ using Cloud.Bridge.Tokens;
 using Cloud.Bridge.Withdrawals;
 using Cloud.Gateway.Status.Documents;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Rollups;
 
 namespace Cloud.Gateway.Status;

@@ -1,7 +1,7 @@
 using Cloud.Bridge.Tokens;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Rollups;
 using Microsoft.AspNetCore.Http;
 

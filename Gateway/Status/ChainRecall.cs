@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;

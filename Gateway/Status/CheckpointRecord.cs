@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.ForkChoice;
 using Cloud.Settlement.Costs;
 using Cloud.Settlement.L1Events;

@@ -1,13 +1,12 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
@@ -48,7 +47,7 @@ internal sealed class ChunkBody
     public ImmutableArray<FlashblockDocument> Flashblocks => [.. _flashblocks.Select(static one => one.Document)];
 
     /// <summary>What the producer signed with each flashblock.</summary>
-    public IEnumerable<(Statement Statement, Protocol.Crypto.Signature Signature)> Signatures =>
+    public IEnumerable<(Statement Statement, Ethereum.Crypto.Signature Signature)> Signatures =>
         from kept in _flashblocks
         let payload = kept.Signed.Payload
         let duty = Duty.Flashblock(payload.Slot, payload.Chunk, payload.Index)

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Faults;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;

@@ -7,7 +7,6 @@ using Cloud.Gateway.Limits;
 using Cloud.Gateway.Metrics;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Gateway.WebSockets;
-using Cloud.Protocol.Primitives;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;

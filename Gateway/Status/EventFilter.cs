@@ -1,5 +1,4 @@
 using System.Collections.Frozen;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Status;
 

@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
+using Cloud.Ethereum.Crypto;
 using Cloud.Gateway.Status.Documents;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Slashing;
 using Cloud.Storage.Records;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Gateway.Status;
 
 /// <summary>An event of the status API. Its document is written when the first reader wants it.</summary>

@@ -1,5 +1,4 @@
 using Cloud.Gateway.Status.Documents;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
 using Microsoft.AspNetCore.Http;
 

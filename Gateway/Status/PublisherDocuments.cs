@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.Status.Documents;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Costs;
 using Cloud.Settlement.Publishing;

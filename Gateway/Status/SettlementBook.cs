@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Costs;
 using Cloud.Settlement.L1Events;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Costs;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;

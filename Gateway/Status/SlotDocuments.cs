@@ -4,7 +4,6 @@ using Cloud.L1.Blobs;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Faults;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
 using Cloud.Replica.ForkChoice;

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Cloud.Duties.Memory;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Crypto;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Node;
 using Cloud.Storage.Records;

@@ -3,7 +3,6 @@ using System.Globalization;
 using Cloud.Gateway.Status.Documents;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;

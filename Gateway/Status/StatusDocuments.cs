@@ -1,9 +1,8 @@
 using System.Globalization;
+using Cloud.Ethereum.Crypto;
 using Cloud.Gateway.Status.Documents;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.Slashing;

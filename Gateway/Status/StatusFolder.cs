@@ -1,6 +1,5 @@
 using System.Text.Json;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Crypto;
 using Cloud.Storage.Lmdb;
 using Cloud.Storage.Records;
 

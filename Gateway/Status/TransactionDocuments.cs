@@ -1,13 +1,12 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;

@@ -1,11 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;

@@ -1,5 +1,4 @@
 using Cloud.Gateway.Status.Documents;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
 

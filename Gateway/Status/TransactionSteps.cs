@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Gateway.Status.Documents;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;

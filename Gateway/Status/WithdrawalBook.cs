@@ -3,7 +3,6 @@ using Cloud.Bridge.Withdrawals;
 using Cloud.Gateway.Status.Documents;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Microsoft.Extensions.DependencyInjection;

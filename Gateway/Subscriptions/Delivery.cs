@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Blocks;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Subscriptions;

@@ -1,7 +1,6 @@
 using System.Text;
 using Cloud.Duties.Memory;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Subscriptions;
 

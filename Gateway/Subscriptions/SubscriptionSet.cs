@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Gateway.Subscriptions;
 

@@ -4,7 +4,6 @@ using Cloud.Execution.Simulation;
 using Cloud.Execution.State;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Tracing;

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Tracing;
 

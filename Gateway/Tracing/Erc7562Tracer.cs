@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Tracing;
 

@@ -1,11 +1,11 @@
 using System.Text.Json;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Processing;
 using Cloud.Execution.Simulation;
 using Cloud.Execution.State;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Gateway.Tracing;
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Cloud.Execution.Processing;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Tracing;

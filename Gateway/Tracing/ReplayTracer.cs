@@ -1,7 +1,7 @@
 using System.Text.Json;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Tracing;
 

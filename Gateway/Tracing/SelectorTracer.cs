@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using Cloud.Execution.Evm;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Tracing;
 

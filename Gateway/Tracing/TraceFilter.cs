@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Cloud.Execution.Evm;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Tracing;
 

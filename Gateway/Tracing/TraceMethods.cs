@@ -1,9 +1,8 @@
 using System.Text.Json;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Processing;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Tracing;

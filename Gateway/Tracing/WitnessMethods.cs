@@ -1,10 +1,10 @@
 using System.Text.Json;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Building;
 using Cloud.Execution.Processing;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Tracing;

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Grains.Interfaces.Archives;
 
 /// <summary>Which chunk has a block.</summary>

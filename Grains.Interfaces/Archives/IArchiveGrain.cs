@@ -1,4 +1,3 @@
-using Cloud.Protocol.Primitives;
 using Orleans.Concurrency;
 
 namespace Cloud.Grains.Interfaces.Archives;

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Orleans.Concurrency;
 
 namespace Cloud.Grains.Interfaces.Chunks;

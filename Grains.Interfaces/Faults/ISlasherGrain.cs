@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Grains.Interfaces.Feed;
-using Cloud.Protocol.Primitives;
 using Orleans.Concurrency;
 
 namespace Cloud.Grains.Interfaces.Faults;

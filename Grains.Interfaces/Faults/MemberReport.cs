@@ -1,4 +1,3 @@
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 
 namespace Cloud.Grains.Interfaces.Faults;

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Grains.Interfaces.Feed;
 
 /// <summary>That a chunk exists, so that who has not got it can pull it from its grain.</summary>

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Grains.Interfaces.Feed;
 
 /// <summary>What silos tell each other. Transactions, batches and flashblocks go by direct call, <see cref="ISiloFeed.Take"/>; the others on streams, which are gossip: what they lose is announced and pulled.</summary>

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Orleans.Concurrency;
 
 namespace Cloud.Grains.Interfaces.Feed;

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Grains.Interfaces.Publishing;
 
 /// <summary>A key that pays for checkpoints.</summary>

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Grains.Interfaces.Slots;
 

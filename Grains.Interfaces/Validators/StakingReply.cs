@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Grains.Interfaces.Validators;
 
 /// <summary>What became of a <see cref="StakingOrder"/>. Amounts are wei in decimal.</summary>

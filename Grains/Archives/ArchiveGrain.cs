@@ -1,5 +1,4 @@
 using Cloud.Grains.Interfaces.Archives;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Grains.Archives;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
 using Cloud.Grains.Interfaces.Feed;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Grains.Chunks;
 

@@ -3,7 +3,6 @@ using Cloud.Consensus.Settings;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Committees;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Grains.Committees;
 

@@ -9,7 +9,6 @@ using Cloud.Grains.Tallies;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Faults;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
 using Microsoft.Extensions.DependencyInjection;

@@ -8,7 +8,6 @@ using Cloud.Grains.Tallies;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Work;
 using Cloud.Settlement.Publishing;

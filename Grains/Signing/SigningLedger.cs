@@ -1,9 +1,8 @@
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
 using Cloud.Protocol.Voting;
 using Microsoft.Extensions.Logging;

@@ -3,7 +3,6 @@ using Cloud.Consensus.Duties;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Tallies;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;

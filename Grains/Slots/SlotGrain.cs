@@ -12,7 +12,6 @@ using Cloud.Grains.Tallies;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Faults;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;

@@ -1,5 +1,4 @@
 using Cloud.Grains.Interfaces;
-using Cloud.Protocol.Primitives;
 using Orleans.Placement;
 using Orleans.Runtime.Placement;
 

@@ -1,7 +1,6 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
-using Cloud.Protocol.Primitives;
 using Orleans.Runtime.MembershipService.SiloMetadata;
 
 namespace Cloud.Grains.Validators;

@@ -21,7 +21,6 @@ using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Signing;
 using Cloud.Protocol.Voting;

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Cloud.Deployment.Descriptions;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Host.Fleet;
 

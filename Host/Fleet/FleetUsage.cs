@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Folders;
 using Cloud.Gateway.Operators;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Operating;
 using Cloud.Silo.Tenants;
 using Cloud.Storage;

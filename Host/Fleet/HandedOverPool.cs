@@ -2,8 +2,6 @@ using System.Text.Json;
 using Cloud.Deployment.Folders;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
 using Cloud.Silo.Health;

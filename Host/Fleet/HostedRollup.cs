@@ -4,7 +4,6 @@ using Cloud.Gateway.Eth;
 using Cloud.Grains.Interfaces;
 using Cloud.L1.Client;
 using Cloud.L1.Work;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Recovery;
 using Cloud.Settlement.Rollups;

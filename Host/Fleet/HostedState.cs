@@ -1,6 +1,5 @@
 using Cloud.Gateway.Eth;
 using Cloud.Grains.Interfaces;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Operating;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Time;
 
 namespace Cloud.Host.Fleet;

@@ -2,8 +2,8 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Inputs;
 using Cloud.Gateway.Webhooks;
-using Cloud.Protocol.Inputs;
 using Cloud.Storage;
 
 namespace Cloud.Host.Fleet;

@@ -2,12 +2,12 @@ using Cloud.Deployment.Folders;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Provisioning;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.Webhooks;
 using Cloud.L1.Bindings;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Joining;
 using Cloud.Silo.Rollups;
 

@@ -1,5 +1,4 @@
 using Cloud.Deployment.Validators;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Host.Fleet;
 

@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Crypto;
 using Cloud.Gateway.Webhooks;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Work;
-using Cloud.Protocol.Crypto;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
 using Cloud.Storage;

@@ -1,5 +1,6 @@
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Provisioning;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
@@ -7,7 +8,6 @@ using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Host.Fleet;
 

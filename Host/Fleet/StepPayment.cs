@@ -1,7 +1,6 @@
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using static System.FormattableString;
 
 namespace Cloud.Host.Fleet;

@@ -1,5 +1,5 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Network.Ports;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 
 namespace Cloud.Silo.Adapters;

@@ -2,7 +2,6 @@ using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Archives;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.ForkChoice;
 
 namespace Cloud.Silo.Adapters;

@@ -1,9 +1,8 @@
+using Cloud.Ethereum.Crypto;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Network.Ports;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.LatePublishing;
 using Microsoft.Extensions.Logging;
 

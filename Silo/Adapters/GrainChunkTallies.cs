@@ -6,7 +6,6 @@ using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Silo.Adapters;
 

@@ -5,7 +5,6 @@ using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Silo.Adapters;
 

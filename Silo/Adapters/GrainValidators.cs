@@ -1,7 +1,6 @@
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Grains.Interfaces;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Silo.Adapters;
 

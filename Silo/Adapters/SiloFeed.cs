@@ -2,12 +2,12 @@ using System.Collections.Immutable;
 using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Feed;
 using Cloud.Consensus.Ports;
+using Cloud.Ethereum.Primitives;
 using Cloud.Grains.Chunks;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Network.Links;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Silo.Adapters;
 

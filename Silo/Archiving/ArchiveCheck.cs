@@ -1,6 +1,6 @@
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Plans;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 using Cloud.Settlement.BlobStores;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;

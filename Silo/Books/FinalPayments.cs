@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Costs;
 using Cloud.Tenants;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Silo.Clustering;
 
 /// <summary>Names of silos: they say which rollup is run, so that a process finds out whom it would meet in a database that it shares by mistake.</summary>

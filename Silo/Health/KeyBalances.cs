@@ -2,10 +2,10 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Globalization;
 using Cloud.Duties.Alarms;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Silo.Health;
 

@@ -1,7 +1,6 @@
 using Cloud.Duties.Alarms;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Protocol.Faults;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using static System.FormattableString;
 

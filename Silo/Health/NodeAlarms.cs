@@ -1,5 +1,5 @@
 using Cloud.Duties.Alarms;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 
 namespace Cloud.Silo.Health;
 

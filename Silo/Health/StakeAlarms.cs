@@ -1,6 +1,5 @@
 using Cloud.Duties.Alarms;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Inputs;
 using Cloud.Settlement.Slashing;
 using Microsoft.Extensions.Logging;
 using static System.FormattableString;

@@ -6,7 +6,6 @@ using Cloud.Duties;
 using Cloud.Duties.Alarms;
 using Cloud.Grains.Validators;
 using Cloud.Network.Node;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
 using static System.FormattableString;

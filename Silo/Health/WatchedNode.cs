@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Duties.Alarms;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Publishing;
 using Cloud.Silo.Keys;

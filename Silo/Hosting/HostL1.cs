@@ -6,7 +6,6 @@ using Cloud.Duties.Alarms;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Silo.Rollups;
 

@@ -12,7 +12,6 @@ using Cloud.Gateway.Status;
 using Cloud.Grains.Interfaces;
 using Cloud.L1.Sending;
 using Cloud.Migrations;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Slashing;
 using Cloud.Silo.Builders;

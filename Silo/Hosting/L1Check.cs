@@ -3,7 +3,6 @@ using Cloud.Duties;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Rollups;

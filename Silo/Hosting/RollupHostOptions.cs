@@ -2,7 +2,6 @@ using Cloud.Gateway.Operators;
 using Cloud.L1.Client;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Roles;
 using Cloud.Silo.Rollups;
 using Microsoft.AspNetCore.Builder;

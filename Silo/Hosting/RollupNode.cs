@@ -13,7 +13,6 @@ using Cloud.L1.Keys;
 using Cloud.L1.Transactions;
 using Cloud.Legacy;
 using Cloud.Migrations;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Node;
 using Cloud.Replica.Options;

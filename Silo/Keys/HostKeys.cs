@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Inputs;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Silo.Keys;
 

@@ -3,7 +3,6 @@ using Cloud.Consensus.Signing;
 using Cloud.Grains.Validators;
 using Cloud.L1.Keys;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Silo.Keys;
 

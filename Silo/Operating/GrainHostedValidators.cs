@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Validators;
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.Operators;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Validators;
@@ -7,7 +8,6 @@ using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Silo.Operating;
 

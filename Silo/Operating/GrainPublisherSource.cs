@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.Status;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Publishing;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Publishing;
 
 namespace Cloud.Silo.Operating;

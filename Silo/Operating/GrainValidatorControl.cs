@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Gateway.Operators;
 using Cloud.Grains.Interfaces;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Keys;
 
 namespace Cloud.Silo.Operating;

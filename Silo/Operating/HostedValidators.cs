@@ -1,14 +1,14 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Validators;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.Operators;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Silo.Operating;
 

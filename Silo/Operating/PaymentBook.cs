@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.Operators;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage;
 
 namespace Cloud.Silo.Operating;

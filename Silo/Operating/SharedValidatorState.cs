@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Gateway.Operators;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Silo.Operating;
 

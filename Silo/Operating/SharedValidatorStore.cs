@@ -5,7 +5,6 @@ using Cloud.Deployment.Validators;
 using Cloud.Gateway.Operators;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Keys;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.Operators;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Silo.Operating;
 

@@ -1,11 +1,11 @@
 using Cloud.Deployment.Validators;
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.Operators;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Grains.Validators;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Silo.Operating;
 

@@ -2,7 +2,6 @@ using Cloud.Deployment.Folders;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Joining;
 using Cloud.Silo.Rollups;
 

@@ -5,7 +5,6 @@ using Cloud.Duties;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Network.Node;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Silo.Adapters;
 using Cloud.Silo.Clustering;

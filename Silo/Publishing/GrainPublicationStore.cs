@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Publishing;
 using Cloud.Storage;
 using Orleans.Storage;

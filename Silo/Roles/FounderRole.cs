@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Folders;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Folders;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Keys;
 using Cloud.Silo.Operating;
 using Microsoft.Extensions.DependencyInjection;

@@ -3,7 +3,6 @@ using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
 using Cloud.L1.Client;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Feed;
 using Cloud.Silo.Keys;
 using Cloud.Silo.Operating;

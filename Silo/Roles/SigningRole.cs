@@ -1,5 +1,4 @@
 using Cloud.Deployment.Folders;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Feed;
 using Cloud.Silo.Keys;
 using Cloud.Silo.Operating;

@@ -1,5 +1,4 @@
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,9 +1,8 @@
 using System.Diagnostics.Metrics;
+using Cloud.Ethereum.Inputs;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
-using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Watching;
 using Microsoft.Extensions.Logging;

@@ -1,10 +1,9 @@
 using Cloud.Duties;
 using Cloud.Duties.Alarms;
+using Cloud.Ethereum.Inputs;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
 using Cloud.L1.Work;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Keeping;

@@ -1,7 +1,6 @@
 using System.Diagnostics.Metrics;
 using Cloud.Duties.Alarms;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Inputs;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Watching;

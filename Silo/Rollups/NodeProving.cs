@@ -6,7 +6,6 @@ using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Proving;

@@ -1,8 +1,8 @@
 using Cloud.Duties.Alarms;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Books;
 using Cloud.Tenants;
 

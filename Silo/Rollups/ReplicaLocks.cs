@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Crypto;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Interfaces.Validators;
@@ -6,9 +7,7 @@ using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.LatePublishing;

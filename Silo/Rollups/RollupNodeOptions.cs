@@ -1,9 +1,9 @@
 using Cloud.Consensus.Settings;
 using Cloud.Duties.Alarms;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.State;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Time;
 using Cloud.Silo.Archiving;

@@ -1,6 +1,5 @@
 using Cloud.Consensus.Settings;
 using Cloud.Deployment.Genesis;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 
 namespace Cloud.Silo.Rollups;

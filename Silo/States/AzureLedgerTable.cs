@@ -1,6 +1,5 @@
 using Azure;
 using Azure.Data.Tables;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Silo.States;
 

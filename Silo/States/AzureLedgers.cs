@@ -1,6 +1,5 @@
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Signing;
-using Cloud.Protocol.Primitives;
 using Orleans.Storage;
 
 namespace Cloud.Silo.States;

@@ -6,7 +6,6 @@ using Cloud.Duties;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Events;
 using Cloud.Silo.Archiving;

@@ -5,7 +5,6 @@ using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Validators;
-using Cloud.Protocol.Primitives;
 using Orleans.Runtime.Placement;
 
 namespace Cloud.Silo.Transports;

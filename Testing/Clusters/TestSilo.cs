@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Pipeline;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Rollups;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;

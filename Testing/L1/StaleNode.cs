@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Testing.L1;
 

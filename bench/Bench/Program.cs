@@ -6,7 +6,7 @@ using BenchmarkDotNet.Running;
 using BenchmarkDotNet.Toolchains.InProcess.NoEmit;
 using Cloud.Bench.Clients;
 using Cloud.Bench.Gateway;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 
 namespace Cloud.Bench;
 

@@ -2,7 +2,6 @@ using System.CommandLine;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Statuses;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Governance;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 using Cloud.Replica.Statuses;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;

@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Replica.Statuses;
 using Cloud.Testing;

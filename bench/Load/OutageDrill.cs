@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Replica.Head;
 using Cloud.Silo;
 using Cloud.Silo.Rollups;

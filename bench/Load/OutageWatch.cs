@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Replica.Node;
 using Cloud.Traffic;

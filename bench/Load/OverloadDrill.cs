@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Transactions;
 using Cloud.Testing;
 using Cloud.Traffic;
 using static Cloud.Load.DrillOptions;

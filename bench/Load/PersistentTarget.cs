@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Traffic;
 
 namespace Cloud.Load;

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
 using Cloud.Traffic;

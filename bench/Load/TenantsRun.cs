@@ -5,7 +5,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Cloud.Cli.Clustering;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Transactions;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 using Microsoft.AspNetCore.Builder;

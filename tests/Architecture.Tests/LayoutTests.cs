@@ -8,8 +8,8 @@ public sealed partial class LayoutTests
     /// <summary>A project may use only projects that stand before it. The program is last: where no L1 is named, it starts one of <c>DevNet</c>, which production start-up in <c>Silo</c> does not know.</summary>
     private static readonly string[] Order =
     [
-        "Protocol", "Client", "Storage", "Duties", "Execution", "L1", "Bridge", "Deployment", "Settlement", "Legacy",
-        "GplContracts", "Traffic", "Replica", "Builder", "Consensus", "Network", "Tenants",
+        "Ethereum", "Protocol", "Client", "Storage", "Duties", "Execution", "L1", "Bridge", "Deployment", "Settlement",
+        "Legacy", "GplContracts", "Traffic", "Replica", "Builder", "Consensus", "Network", "Tenants",
         "Grains.Interfaces", "Grains", "Gateway", "Migrations", "Silo", "Cli", "DevNet", "Testing", "Host",
     ];
 
@@ -103,15 +103,17 @@ public sealed partial class LayoutTests
             .Where(source => RoleName().IsMatch(File.ReadAllText(source)))
             .Select(Repository.Relative).Order(StringComparer.Ordinal));
 
-    [Fact]
-    public void Protocol_uses_no_package_no_file_and_no_clock()
+    [Theory]
+    [InlineData("Ethereum")]
+    [InlineData("Protocol")]
+    public void The_rules_use_no_package_no_file_and_no_clock(string project)
     {
-        Assert.Empty(Repository.ProductProjects["Protocol"].Descendants("PackageReference"));
+        Assert.Empty(Repository.ProductProjects[project].Descendants("PackageReference"));
         List<string> violations = [];
-        foreach (string source in Repository.SourceFiles("Protocol"))
+        foreach (string source in Repository.SourceFiles(project))
         {
             string text = File.ReadAllText(source);
-            if (ClockOrFile().Match(text) is { Success: true } match && !Repository.Relative(source).StartsWith("Core/Protocol/Crypto/", StringComparison.Ordinal))
+            if (ClockOrFile().Match(text) is { Success: true } match && !Repository.Relative(source).StartsWith("Core/Ethereum/Crypto/", StringComparison.Ordinal))
             {
                 violations.Add($"{Repository.Relative(source)}: {match.Value}");
             }

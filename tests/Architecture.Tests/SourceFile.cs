@@ -37,6 +37,7 @@ internal sealed partial record SourceFile(string Path, string Text)
     /// <summary>Whether this file can name the types of another one without their namespace.</summary>
     public bool Sees(SourceFile other) =>
         $"{Namespace}.".StartsWith($"{other.Namespace}.", StringComparison.Ordinal)
+        || other.Namespace is "Cloud.Protocol.Primitives" or "Cloud.Protocol.Transactions" // Imported everywhere.
         || Text.Contains($"using {other.Namespace};", StringComparison.Ordinal);
 
     [GeneratedRegex(@"^namespace ([\w.]+);", RegexOptions.Multiline)]

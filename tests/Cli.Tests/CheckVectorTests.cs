@@ -1,10 +1,10 @@
 using System.Text.Json;
 using Cloud.Bridge.Tokens;
 using Cloud.Cli.Funds;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Rollups;
 
 namespace Cloud.Cli.Tests;

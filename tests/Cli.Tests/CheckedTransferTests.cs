@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Cloud.Cli.Funds;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
-using Cloud.Protocol.Primitives;
 using User = Cloud.Cli.Tests.BridgeFixture.User;
 
 namespace Cloud.Cli.Tests;

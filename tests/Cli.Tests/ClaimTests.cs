@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;

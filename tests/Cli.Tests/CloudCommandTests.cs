@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Cloud.Cli.Commands;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Protocol.Signing;
 using Spectre.Console;

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text.Json;
 using Cloud.Bridge.Tokens;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 using Cloud.Tests;

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 using Cloud.Testing;
 
 namespace Cloud.Cli.Tests;

@@ -3,7 +3,6 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Cloud.Gateway.Operators;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 using Cloud.Tests;

@@ -1,10 +1,10 @@
 using Cloud.Bridge.Tokens;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Testing;
 
 namespace Cloud.Cli.Tests;

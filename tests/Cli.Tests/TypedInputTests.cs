@@ -1,7 +1,7 @@
 using Cloud.Cli.Commands;
 using Cloud.Cli.Funds;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Spectre.Console;
 
 namespace Cloud.Cli.Tests;

@@ -1,10 +1,10 @@
 using System.Text.Json;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Provisioning;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Cloud.Cli.Funds;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Testing;
 using Cloud.Tests;
 

@@ -5,7 +5,6 @@ using Cloud.Harness;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Testing;
 using Cloud.Tests;
 

@@ -1,16 +1,16 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Ethereum;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Building;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
 using Cloud.Execution.Tests.State;
-using Cloud.Protocol;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Differential.Tests;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Cloud.Protocol;
+using Cloud.Ethereum;
 using Cloud.Testing.L1;
 
 namespace Cloud.Differential.Tests;

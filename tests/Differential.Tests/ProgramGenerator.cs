@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Tests.Evm;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Differential.Tests;
 

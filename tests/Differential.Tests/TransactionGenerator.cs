@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Tests.Evm;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Differential.Tests;
 
@@ -60,7 +60,7 @@ internal sealed class TransactionGenerator
         };
         ulong authorized = (ulong)fields.Authorizations.Count(authorization => authorization.TryRecoverAuthority(out Address authority) && authority == sender.Address);
         fields = WithPrice(fields, in baseFee) with { Nonce = sender.Nonce };
-        ulong minimum = IntrinsicGas.Of(fields, Cloud.Protocol.Fork.Osaka).Minimum;
+        ulong minimum = IntrinsicGas.Of(fields, Cloud.Ethereum.Fork.Osaka).Minimum;
         fields = fields with { GasLimit = minimum + fields.GasLimit };
         sender.Nonce += 1 + authorized;
         return fields.Sign(sender.Key);
@@ -105,7 +105,7 @@ internal sealed class TransactionGenerator
         ImmutableArray<Authorization> authorizations = [OddAuthorization(0), OddAuthorization(0), OddAuthorization(0)];
         TransactionFields fields = Call() with { Type = TransactionType.SetCode, Authorizations = authorizations, Nonce = nonceOf(sender) };
         fields = WithPrice(authorizations[0].TryRecoverAuthority(out Address first) ? fields with { To = first } : fields, in baseFee);
-        return (fields with { GasLimit = IntrinsicGas.Of(fields, Cloud.Protocol.Fork.Osaka).Minimum + fields.GasLimit }).Sign(sender.Key);
+        return (fields with { GasLimit = IntrinsicGas.Of(fields, Cloud.Ethereum.Fork.Osaka).Minimum + fields.GasLimit }).Sign(sender.Key);
     }
 
     /// <summary>A contract that was created can be called from now on.</summary>

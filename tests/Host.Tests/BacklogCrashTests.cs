@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Cloud.Host.Tests.Fleet;
-using Cloud.Protocol.Transactions;
 using Cloud.Silo;
 using Cloud.Testing;
 using Cloud.Testing.L1;

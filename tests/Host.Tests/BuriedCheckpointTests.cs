@@ -1,14 +1,14 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Blobs;
 using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
 using Cloud.L1.Transactions;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;

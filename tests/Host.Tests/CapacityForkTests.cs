@@ -1,13 +1,13 @@
 using System.Text.Json;
 using Cloud.Builder;
 using Cloud.Deployment.Governance;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Building;
 using Cloud.Harness;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Statuses;
 using Cloud.Testing;

@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
 using Cloud.Execution.Processing;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Host.Tests;

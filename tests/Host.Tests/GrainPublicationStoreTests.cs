@@ -1,6 +1,5 @@
+using Cloud.Ethereum.Crypto;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo;
 using Cloud.Silo.Publishing;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,11 +1,11 @@
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Provisioning;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.State;
 using Cloud.Host.Tests.Repair;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.Rollups;

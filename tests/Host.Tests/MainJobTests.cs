@@ -1,8 +1,7 @@
 using System.Text.Json;
+using Cloud.Ethereum.Transactions;
 using Cloud.Harness;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
-using Cloud.Protocol.Transactions;
 using Cloud.Silo;
 using Cloud.Testing;
 

@@ -1,11 +1,11 @@
 using Cloud.Deployment.Folders;
 using Cloud.Duties.Alarms;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Hosting;

@@ -1,5 +1,5 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.Operators;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Operating;
 
 namespace Cloud.Host.Tests;

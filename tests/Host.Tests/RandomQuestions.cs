@@ -1,7 +1,5 @@
 using System.Net;
 using System.Text.Json.Nodes;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Views;
 using Cloud.Silo.Hosting;
 

@@ -1,10 +1,9 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Crypto;
 using Cloud.Harness;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo;
 using Cloud.Silo.Keys;
 using Microsoft.AspNetCore.Server.Kestrel.Https;

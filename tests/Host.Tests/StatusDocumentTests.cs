@@ -1,10 +1,9 @@
 using System.Text.Json.Nodes;
+using Cloud.Ethereum.Transactions;
 using Cloud.Harness;
 using Cloud.Host.Tests.Fleet;
 using Cloud.Host.Tests.Repair;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Silo;
 using Cloud.Testing;
 using Cloud.Testing.L1;

@@ -1,5 +1,5 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Messages;
 using Cloud.Protocol.Tests.Support;
 using Cloud.Replica.Journaling;

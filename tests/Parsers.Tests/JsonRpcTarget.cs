@@ -3,7 +3,6 @@ using System.Text.Json;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Limits;
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Primitives;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Parsers.Tests;

@@ -1,4 +1,4 @@
-using Cloud.Protocol.Rlp;
+using Cloud.Ethereum.Rlp;
 using Cloud.Protocol.Tests.Messages;
 
 namespace Cloud.Parsers.Tests;

@@ -1,7 +1,7 @@
-using Cloud.Protocol.Blocks;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Transactions;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Tests.Messages;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Parsers.Tests;
 

@@ -12,7 +12,9 @@ mkdir -p "$out"
 dotnet build "$root/tests/Parsers.Tests" -c Release -v quiet --tl:off -m:1 -p:Fuzz=true
 dotnet "$plain/$program" seed "$out"
 cp -r "$plain" "$out/guided"
-for name in Protocol Storage L1 Deployment Replica Network Gateway; do sharpfuzz "$out/guided/Cloud.$name.dll"; done
+for name in Ethereum Protocol Storage L1 Deployment Replica Network Gateway; do
+  sharpfuzz "$out/guided/Cloud.$name.dll"
+done
 [ ${#targets[@]} -gt 0 ] || mapfile -t targets < <(ls "$out/seeds")
 
 # AFL++ cannot see the instrumentation of .NET, and the first input waits for the JIT.

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Statuses;
 
 namespace Cloud.Testing.Tests;

@@ -4,7 +4,6 @@ using Cloud.Grains.Interfaces;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.Keeping;
 using Cloud.Testing.Clusters;

@@ -1,9 +1,9 @@
 using Cloud.Deployment.Provisioning;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.State;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.Rollups;
 using Cloud.Testing.L1;

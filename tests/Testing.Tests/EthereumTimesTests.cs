@@ -1,5 +1,4 @@
 using Cloud.Deployment.Folders;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 using Cloud.Testing.L1;
 using Cloud.Testing.Load;

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Numerics;
 using System.Text.Json.Nodes;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;

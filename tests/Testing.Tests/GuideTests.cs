@@ -90,7 +90,7 @@ public sealed partial class GuideTests : IDisposable
             (variables["DATA"], variables["PRECONF_L1_BEACON"]) = ("data", variables["PRECONF_L1"]);
             await RunLinesAsync(variables, $"./cloud init --owner 0x{new string('6', 40)} --blobs archive --l1-block 1s --slot 12s --chunk 2s");
             string payer = await File.ReadAllTextAsync(Path.Combine(_folder, "payer/key.json"), _limit.Token);
-            await cloud.L1!.GiveAsync(Cloud.L1.Keys.KeystoreFile.AddressOf(payer)!.Value, Protocol.Primitives.UInt256.Parse("100000000000000000000"), _limit.Token);
+            await cloud.L1!.GiveAsync(Cloud.L1.Keys.KeystoreFile.AddressOf(payer)!.Value, Ethereum.Primitives.UInt256.Parse("100000000000000000000"), _limit.Token);
             await RunLinesAsync(variables, "./cloud deploy --config plan.json --yes");
         }
 

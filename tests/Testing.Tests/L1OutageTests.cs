@@ -1,9 +1,9 @@
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Statuses;
 using Cloud.Testing.L1;
 using Cloud.Testing.Time;

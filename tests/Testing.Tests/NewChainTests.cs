@@ -1,9 +1,9 @@
 using Cloud.Bridge.Tokens;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Tests;
 
 namespace Cloud.Testing.Tests;

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Statuses;

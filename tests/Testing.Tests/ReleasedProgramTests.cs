@@ -1,8 +1,8 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Ordering;
 using Cloud.Harness;
-using Cloud.Protocol.Transactions;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 

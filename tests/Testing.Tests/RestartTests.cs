@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.Rollups;

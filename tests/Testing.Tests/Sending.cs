@@ -1,6 +1,5 @@
 using System.Text.Json;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Transactions;
 
 namespace Cloud.Testing.Tests;
 

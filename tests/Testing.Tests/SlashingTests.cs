@@ -1,8 +1,7 @@
 using System.Text.Json;
 using Cloud.Deployment.Folders;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Feed;

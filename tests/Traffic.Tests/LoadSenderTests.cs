@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
+using Cloud.Ethereum.Transactions;
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Traffic.Tests;

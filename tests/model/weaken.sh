@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Plants each weakening of weakenings.txt in a copy of Core/Protocol/Voting, and requires that the searches of
 # tests/Protocol.Tests/Voting find it. The last line is: N passed, N failed
-#   weaken.sh [ASSEMBLY]    the built Cloud.Protocol.dll, which has all else that the copies use
+#   weaken.sh [ASSEMBLY]    the built Cloud.Protocol.dll, which with Cloud.Ethereum.dll has all else that the copies use
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 assembly=$(realpath -m "${1:-$root/artifacts/bin/Protocol/release/Cloud.Protocol.dll}")
@@ -78,6 +78,8 @@ cat >"$work/Weakened.csproj" <<PROJECT
   </PropertyGroup>
   <ItemGroup>
     <Reference Include="$assembly" />
+    <Reference Include="${assembly%/*}/Cloud.Ethereum.dll" />
+    <Using Include="Cloud.Protocol.Primitives" />
   </ItemGroup>
 </Project>
 PROJECT

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Bridge.Tokens;
 
 /// <summary>A token of L1 and its side on the L2.</summary>

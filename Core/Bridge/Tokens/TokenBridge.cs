@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
 using System.Text;
 using Cloud.Bridge.Withdrawals;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Bridge.Tokens;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Tries;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Tries;
 
 namespace Cloud.Bridge.Withdrawals;
 

@@ -6,7 +6,6 @@ using Cloud.Consensus.Settings;
 using Cloud.Duties;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Node;
 using Cloud.Replica.Work;

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Consensus.Attesting;
 

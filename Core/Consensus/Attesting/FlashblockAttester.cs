@@ -7,7 +7,6 @@ using Cloud.Consensus.Signing;
 using Cloud.Duties;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Node;
 using Cloud.Replica.Verdicts;

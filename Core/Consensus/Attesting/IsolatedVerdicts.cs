@@ -4,7 +4,6 @@ using Cloud.Consensus.Settings;
 using Cloud.Duties;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Node;

@@ -4,7 +4,6 @@ using Cloud.Consensus.Signing;
 using Cloud.Duties;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Attesting;

@@ -1,6 +1,5 @@
 using Cloud.Consensus.Signing;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Consensus.Attesting;
 

@@ -2,7 +2,6 @@ using Cloud.Consensus.Signing;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 
 namespace Cloud.Consensus.Attesting;

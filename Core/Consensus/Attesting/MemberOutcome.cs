@@ -1,4 +1,4 @@
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Messages;
 
 namespace Cloud.Consensus.Attesting;

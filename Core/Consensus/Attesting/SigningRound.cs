@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
-using Cloud.Protocol.Primitives;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Attesting;

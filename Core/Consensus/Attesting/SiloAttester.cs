@@ -6,7 +6,6 @@ using Cloud.Duties;
 using Cloud.Duties.Alarms;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Verdicts;
 using Microsoft.Extensions.Logging;

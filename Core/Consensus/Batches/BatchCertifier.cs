@@ -6,7 +6,6 @@ using Cloud.Duties;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Microsoft.Extensions.Logging;
 

@@ -4,7 +4,6 @@ using Cloud.Consensus.Settings;
 using Cloud.Duties;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Work;
 

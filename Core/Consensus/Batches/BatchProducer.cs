@@ -5,8 +5,6 @@ using Cloud.Execution.Building;
 using Cloud.Execution.Evm;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Node;
 

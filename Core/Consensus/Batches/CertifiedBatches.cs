@@ -6,7 +6,6 @@ using Cloud.Duties;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Work;
 using Microsoft.Extensions.Logging;

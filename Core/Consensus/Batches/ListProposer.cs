@@ -7,7 +7,6 @@ using Cloud.Duties;
 using Cloud.Execution.Building;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Batches;
 using Cloud.Replica.Node;
 

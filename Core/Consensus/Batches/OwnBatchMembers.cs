@@ -1,7 +1,6 @@
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Consensus.Batches;
 

@@ -5,7 +5,6 @@ using Cloud.Consensus.Signing;
 using Cloud.Duties;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Consensus.Cluster;
 

@@ -5,8 +5,6 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Duties;
 using Cloud.Execution.Inclusion;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Events;
 using Cloud.Replica.Node;
 

@@ -2,11 +2,11 @@ using System.Collections.Immutable;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Duties;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Feed;

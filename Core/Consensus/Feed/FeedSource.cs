@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Node;

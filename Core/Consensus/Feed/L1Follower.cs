@@ -2,7 +2,6 @@ using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;

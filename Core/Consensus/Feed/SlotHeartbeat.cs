@@ -10,7 +10,6 @@ using Cloud.Consensus.Voting;
 using Cloud.Duties;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
 using Cloud.Protocol.Voting;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Consensus.Members;
 

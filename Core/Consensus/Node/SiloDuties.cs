@@ -12,7 +12,6 @@ using Cloud.Consensus.Voting;
 using Cloud.Duties;
 using Cloud.Duties.Alarms;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Work;
 using Cloud.Settlement.Rollups;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Consensus.Ports;
 
 /// <summary>Says that a chunk exists, so that a silo which lacks it can pull it.</summary>

@@ -1,5 +1,4 @@
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Consensus.Ports;
 

@@ -1,6 +1,5 @@
 using Cloud.Consensus.Signing;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Consensus.Ports;
 

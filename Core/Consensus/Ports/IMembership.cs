@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Consensus.Ports;
 
 /// <summary>The silos of this installation, and where its validators run. Thread-safe.</summary>

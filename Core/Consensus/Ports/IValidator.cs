@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Consensus.Ports;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Consensus.Ports;
 
 /// <summary>The validators of the rollup.</summary>

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Consensus.Ports;
 
 /// <summary>Who needs a transaction that was submitted to this process.</summary>

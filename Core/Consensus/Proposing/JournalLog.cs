@@ -1,7 +1,6 @@
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Signing;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Proposing;

@@ -1,5 +1,4 @@
 using Cloud.Duties;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 
 namespace Cloud.Consensus.Settings;

@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Consensus.Signing;
 
 /// <summary>What a signing ledger needs of the process in which it runs. Thread-safe.</summary>

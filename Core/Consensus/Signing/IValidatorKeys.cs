@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Consensus.Signing;
 

@@ -1,7 +1,6 @@
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Consensus.Signing;
 

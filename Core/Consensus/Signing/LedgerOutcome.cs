@@ -1,4 +1,4 @@
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 
 namespace Cloud.Consensus.Signing;
 

@@ -1,7 +1,6 @@
 using Cloud.Consensus.Ports;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Node;
 

@@ -5,7 +5,6 @@ using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Duties;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 
 namespace Cloud.Consensus.Voting;

@@ -7,7 +7,6 @@ using Cloud.Consensus.Settings;
 using Cloud.Duties;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Node;

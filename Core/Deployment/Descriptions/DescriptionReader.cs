@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using Cloud.Protocol.Inputs;
+using Cloud.Ethereum.Inputs;
 using static System.FormattableString;
 
 namespace Cloud.Deployment.Descriptions;

@@ -2,8 +2,8 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Cloud.Bridge.Withdrawals;
 using Cloud.Deployment.Genesis;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Deployment.Descriptions;
 

@@ -3,8 +3,8 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Plans;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Silo.Rollups;
 

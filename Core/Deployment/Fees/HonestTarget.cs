@@ -1,7 +1,7 @@
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Building;
 using Cloud.L1.Transactions;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Deployment.Fees;
 

@@ -4,7 +4,6 @@ using System.Text.Json.Nodes;
 using Cloud.Deployment.Genesis;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Locks;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
 

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Deployment.Genesis;
 

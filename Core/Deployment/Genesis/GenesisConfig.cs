@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Building;
 using Cloud.Execution.Processing;
 using Cloud.L1.Blobs;
@@ -7,7 +8,6 @@ using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 
 namespace Cloud.Deployment.Genesis;

@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using System.Text;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Deployment.Genesis;
 

@@ -3,15 +3,15 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Bridge.Tokens;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Evm.Journal;
 using Cloud.Execution.Processing;
 using Cloud.Execution.Simulation;
 using Cloud.Execution.State;
 using Cloud.L1.Abi;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Deployment.Genesis;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Transactions;
 using Cloud.Protocol.Checkpoints;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Deployment.Governance;
 

@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 using static Cloud.Deployment.Governance.GovernanceText;
 
 namespace Cloud.Deployment.Governance;

@@ -1,8 +1,8 @@
 using Cloud.Bridge.Tokens;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Deployment.Governance;
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage;
 
 namespace Cloud.Deployment.Governance;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum;
 using Cloud.Execution.Processing;
-using Cloud.Protocol;
 
 namespace Cloud.Deployment.Governance;
 

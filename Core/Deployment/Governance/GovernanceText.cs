@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Cloud.Deployment.Fees;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using static System.FormattableString;
 
 namespace Cloud.Deployment.Governance;

@@ -1,7 +1,6 @@
 using Cloud.Execution.Processing;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage;
 
 namespace Cloud.Deployment.Governance;

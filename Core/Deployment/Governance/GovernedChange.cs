@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Fees;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Bindings;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Deployment.Governance;
 

@@ -1,6 +1,5 @@
 using System.Text;
-using Cloud.Protocol;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum;
 
 namespace Cloud.Deployment.Governance;
 

@@ -1,6 +1,5 @@
 using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Deployment.Governance;
 

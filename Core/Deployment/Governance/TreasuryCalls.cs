@@ -1,7 +1,7 @@
 using Cloud.Deployment.Fees;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Deployment.Governance;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Fees;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Bindings;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Deployment.Governance;
 

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Deployment.Governance;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Deployment.Plans;

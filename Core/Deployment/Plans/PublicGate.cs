@@ -1,10 +1,9 @@
 using System.Security.Cryptography;
 using Cloud.Deployment.Governance;
+using Cloud.Ethereum.Inputs;
 using Cloud.Execution.Processing;
 using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 using static System.FormattableString;
 

@@ -1,6 +1,5 @@
 using System.Collections.Frozen;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Deployment.Plans;

@@ -104,7 +104,7 @@ public sealed record RollupCapacity
         return genesis with
         {
             GasLimit = (ulong)(gas * timing.Chunk.TotalSeconds),
-            SlotLimits = new SlotLimits(slotGas, (ulong)Math.Max(data, 0), slotGas / Protocol.Transactions.IntrinsicGas.Base) { Blobs = blobs },
+            SlotLimits = new SlotLimits(slotGas, (ulong)Math.Max(data, 0), slotGas / Ethereum.Transactions.IntrinsicGas.Base) { Blobs = blobs },
             MaxTransactionsPerChunk = MessageLimits.MaxTransactionsPerChunk,
         };
     }

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Plans;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 
 namespace Cloud.Silo.Rollups;

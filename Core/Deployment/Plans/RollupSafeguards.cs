@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Governance;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Deployment.Plans;
 

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Fees;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Deployment.Provisioning;

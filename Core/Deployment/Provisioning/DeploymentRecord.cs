@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage;
 
 namespace Cloud.Deployment.Provisioning;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Deployment.Provisioning;

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Deployment.Provisioning;
 

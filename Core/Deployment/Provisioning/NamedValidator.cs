@@ -1,6 +1,5 @@
+using Cloud.Ethereum.Crypto;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Deployment.Provisioning;
 

@@ -1,12 +1,12 @@
 using System.Numerics;
 using Cloud.Deployment.Fees;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
 using Cloud.L1.Transactions;
 using Cloud.Protocol.Locks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Deployment.Provisioning;

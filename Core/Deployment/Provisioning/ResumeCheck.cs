@@ -1,8 +1,7 @@
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Inputs;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Deployment.Provisioning;

@@ -3,6 +3,7 @@ using Cloud.Bridge.Withdrawals;
 using Cloud.Deployment.Fees;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Processing;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
@@ -10,7 +11,6 @@ using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Deployment.Provisioning;

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 using static Cloud.Deployment.Governance.GovernanceText;
 

@@ -1,6 +1,5 @@
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Deployment.Upgrades;
 

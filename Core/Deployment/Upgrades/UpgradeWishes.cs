@@ -1,5 +1,4 @@
 using Cloud.Deployment.Governance;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Deployment.Upgrades;
 

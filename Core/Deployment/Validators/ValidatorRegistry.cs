@@ -1,6 +1,8 @@
 using System.Globalization;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Provisioning;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
@@ -8,8 +10,6 @@ using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Deployment.Validators;
 

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Rlp;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Rlp;
+using Cloud.Ethereum.Transactions;
 
 namespace Cloud.Execution.Blocks;
 

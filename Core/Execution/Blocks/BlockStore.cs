@@ -1,9 +1,8 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Rlp;
 using Cloud.Storage;
 using Cloud.Storage.Lmdb;
 using static Cloud.Execution.Blocks.BlockRecords;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Blocks;
+using Cloud.Ethereum.Blocks;
 
 namespace Cloud.Execution.Blocks;
 

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage.Lmdb;
 
 namespace Cloud.Execution.Blocks;

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Blocks;
 
 namespace Cloud.Execution.Blocks;
 

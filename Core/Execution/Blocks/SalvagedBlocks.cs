@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Blocks;
 using Cloud.Storage.Lmdb;
 using static Cloud.Execution.Blocks.BlockRecords;
 

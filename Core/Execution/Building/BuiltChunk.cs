@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.State;
-using Cloud.Protocol.Blocks;
 
 namespace Cloud.Execution.Building;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Building;
 
@@ -20,7 +20,7 @@ public sealed record BuiltFlashblock(int Index, bool IsLast, ChunkPrefix Prefix)
             raw.Add(transaction.Raw);
         }
 
-        Protocol.Blocks.BlockHeader header = Prefix.Header;
+        Ethereum.Blocks.BlockHeader header = Prefix.Header;
         return new FlashblockDiff(
             header.StateRoot, header.ReceiptsRoot, header.LogsBloom, header.GasUsed, Prefix.Hash, raw.MoveToImmutable(), [], header.WithdrawalsRoot, header.BlobGasUsed);
     }

@@ -1,7 +1,5 @@
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Processing;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Building;
 

@@ -1,6 +1,3 @@
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
-
 namespace Cloud.Execution.Building;
 
 /// <content>Holds back what would take too much of the CPU.</content>

@@ -1,9 +1,8 @@
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Building;
 

@@ -1,11 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Tries;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
-using Cloud.Protocol;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
-using Cloud.Protocol.Tries;
 
 namespace Cloud.Execution.Building;
 

@@ -1,12 +1,11 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Evm.Journal;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Building;
 

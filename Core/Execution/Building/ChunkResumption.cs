@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Execution.Building;
 
 /// <summary>What repeating a journaled chunk gives.</summary>

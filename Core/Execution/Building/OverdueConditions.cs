@@ -2,8 +2,6 @@ using Cloud.Execution.Evm;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Storage;
 
 namespace Cloud.Execution.Building;

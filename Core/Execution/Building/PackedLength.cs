@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Numerics;
 using System.Runtime.InteropServices;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Transactions;
 
 namespace Cloud.Execution.Building;
 

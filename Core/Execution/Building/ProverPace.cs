@@ -1,5 +1,5 @@
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Evm;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Building;
 

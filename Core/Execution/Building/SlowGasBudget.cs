@@ -1,4 +1,4 @@
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Transactions;
 
 namespace Cloud.Execution.Building;
 

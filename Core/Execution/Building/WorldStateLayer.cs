@@ -1,5 +1,5 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.State;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Building;
 

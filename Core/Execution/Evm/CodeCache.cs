@@ -1,5 +1,4 @@
 using Cloud.Duties.Memory;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Evm;
 

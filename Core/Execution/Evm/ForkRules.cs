@@ -1,6 +1,5 @@
+using Cloud.Ethereum;
 using Cloud.Execution.Evm.Precompiles;
-using Cloud.Protocol;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Evm;
 

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm.Journal;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Evm;
 

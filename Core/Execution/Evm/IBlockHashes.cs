@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Execution.Evm;
 
 /// <summary>Hashes of the blocks before the one that runs. Safe for use by several threads at once.</summary>

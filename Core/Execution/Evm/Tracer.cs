@@ -1,4 +1,4 @@
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Execution.Evm;
 
@@ -31,7 +31,7 @@ public abstract class Tracer
 
     /// <summary>A contract emits a log, which stays if no call around it fails.</summary>
     /// <param name="log">The log.</param>
-    public virtual void OnLog(Protocol.Blocks.Log log)
+    public virtual void OnLog(Ethereum.Blocks.Log log)
     {
     }
 

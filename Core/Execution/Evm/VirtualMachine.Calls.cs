@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm.Journal;
 using Cloud.Execution.Evm.Precompiles;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Evm;
 

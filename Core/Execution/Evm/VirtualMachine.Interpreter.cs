@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm.Journal;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Evm;
 

@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm.Journal;
 using Cloud.Execution.Evm.Precompiles;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Evm;
 

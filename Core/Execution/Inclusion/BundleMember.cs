@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Execution.Inclusion;
 
 /// <summary>A transaction of a bundle.</summary>

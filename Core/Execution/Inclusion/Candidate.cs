@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Inclusion;
 

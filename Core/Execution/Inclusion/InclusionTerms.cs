@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Execution.Inclusion;
 
 /// <summary>What a sender asks for besides the transaction. It is not signed, and no block carries it.</summary>

@@ -1,8 +1,7 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Inclusion;
 

@@ -1,6 +1,4 @@
 using Cloud.Execution.Building;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Ordering;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Ordering;
 

@@ -1,8 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Cloud.Execution.Building;
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Ordering;
 

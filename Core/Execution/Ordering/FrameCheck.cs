@@ -1,7 +1,7 @@
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Building;
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using static System.FormattableString;
 
 namespace Cloud.Execution.Ordering;

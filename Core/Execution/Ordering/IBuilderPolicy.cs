@@ -1,6 +1,3 @@
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
-
 namespace Cloud.Execution.Ordering;
 
 /// <summary>A builder's ordering policy. <c>cloud builder --policy</c> loads one in place of the default.</summary>

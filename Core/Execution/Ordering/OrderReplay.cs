@@ -3,8 +3,6 @@ using Cloud.Execution.Building;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Storage;
 
 namespace Cloud.Execution.Ordering;

@@ -1,5 +1,4 @@
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Ordering;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Execution.Pool;
 
 /// <summary>Why the pool gave up a transaction that it had taken.</summary>

@@ -1,5 +1,4 @@
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Execution.Pool;
 

@@ -1,5 +1,4 @@
 using Cloud.Execution.Inclusion;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Pool;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Execution.Pool;
 
 /// <summary>Which of the pool's transactions may be built, and in which order, where their tips do not decide it.</summary>

@@ -1,6 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Pool;
 

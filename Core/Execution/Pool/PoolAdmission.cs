@@ -1,6 +1,3 @@
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
-
 namespace Cloud.Execution.Pool;
 
 /// <summary>What handing a transaction to the pool gives.</summary>

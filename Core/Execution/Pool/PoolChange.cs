@@ -1,6 +1,4 @@
 using Cloud.Execution.Inclusion;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Pool;
 

@@ -1,6 +1,6 @@
+using Cloud.Ethereum;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.State;
-using Cloud.Protocol;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Pool;
 

@@ -1,5 +1,5 @@
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 
 namespace Cloud.Execution.Pool;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Execution.Pool;
 
 /// <summary>Where a transaction is, as the pool knows it. Exactly one for each hash at any moment.</summary>

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Transactions;
 
 namespace Cloud.Execution.Pool;
 

@@ -1,9 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.State;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Pool;
 

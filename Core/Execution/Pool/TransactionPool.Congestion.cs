@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Execution.Pool;
 

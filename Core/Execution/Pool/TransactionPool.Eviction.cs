@@ -1,6 +1,5 @@
 using Cloud.Duties.Memory;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Execution.Pool;
 

@@ -1,7 +1,6 @@
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.State;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Pool;
 

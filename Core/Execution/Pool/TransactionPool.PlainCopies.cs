@@ -1,5 +1,4 @@
 using Cloud.Execution.Inclusion;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Pool;
 

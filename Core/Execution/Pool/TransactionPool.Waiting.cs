@@ -1,6 +1,5 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.State;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Pool;
 

@@ -1,6 +1,4 @@
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Prefetching;
 

@@ -1,11 +1,10 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Evm.Journal;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
 using Cloud.Execution.State.Tries;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Prefetching;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Cloud.Protocol;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Execution.Processing;
 

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Evm.Journal;
 using Cloud.Execution.State;
-using Cloud.Protocol;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Processing;
 
@@ -95,7 +95,7 @@ public sealed partial class BlockExecution : IDisposable
     {
         if (!transaction.TryGetSender(out Address sender))
         {
-            return new TransactionResult.Refused(new ExecutionRefusal.Invalid(new TransactionRefusal.InvalidSignature(Protocol.Crypto.SignatureFault.None)));
+            return new TransactionResult.Refused(new ExecutionRefusal.Invalid(new TransactionRefusal.InvalidSignature(Ethereum.Crypto.SignatureFault.None)));
         }
 
         return transaction.Deposit is { } deposit

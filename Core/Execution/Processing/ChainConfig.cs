@@ -1,5 +1,5 @@
+using Cloud.Ethereum;
 using Cloud.Execution.Evm;
-using Cloud.Protocol;
 
 namespace Cloud.Execution.Processing;
 

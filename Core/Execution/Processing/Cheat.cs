@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Execution.Processing;
 
 /// <summary>

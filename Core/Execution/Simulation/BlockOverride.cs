@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Simulation;
 

@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Simulation;
 

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Execution.State;
 

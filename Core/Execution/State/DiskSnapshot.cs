@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Cloud.Execution.State.Tries;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage.Rocks;
 
 namespace Cloud.Execution.State;

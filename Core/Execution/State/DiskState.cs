@@ -1,5 +1,4 @@
 using Cloud.Execution.State.Tries;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage;
 using Cloud.Storage.Lmdb;
 using Cloud.Storage.Rocks;

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Execution.State;
 
 /// <summary>What a layer changes.</summary>

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Execution.State;
 
 /// <summary>Turns the layers above the disk into the leaves, the code and the history of one commit.</summary>

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.State;
 

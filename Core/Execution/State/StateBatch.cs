@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using Cloud.Execution.State.Tries;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage.Rocks;
 
 namespace Cloud.Execution.State;

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Execution.State;
 
 /// <summary>What one or more executed transactions change in the world state: the input of a new layer and of the root.</summary>

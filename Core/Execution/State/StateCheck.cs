@@ -1,6 +1,5 @@
+using Cloud.Ethereum.Crypto;
 using Cloud.Execution.State.Tries;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.State;
 

@@ -1,8 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using Cloud.Ethereum.Crypto;
 using Cloud.Execution.State.Tries;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.State;
 

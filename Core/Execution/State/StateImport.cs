@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.State.Tries;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage.Lmdb;
 
 namespace Cloud.Execution.State;

@@ -1,5 +1,4 @@
 using Cloud.Execution.State.Tries;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.State;
 

@@ -1,5 +1,4 @@
 using Cloud.Execution.State.Tries;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage;
 
 namespace Cloud.Execution.State;

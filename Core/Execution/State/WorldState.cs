@@ -1,5 +1,5 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.State.Tries;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage;
 
 namespace Cloud.Execution.State;

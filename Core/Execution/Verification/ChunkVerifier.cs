@@ -2,8 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Execution.Building;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Prefetching;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Verification;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Verification;
 

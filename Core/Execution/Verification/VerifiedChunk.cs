@@ -1,9 +1,7 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Verification;
 

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Collections;
 using System.Collections.Concurrent;
 using System.Numerics;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 using Nethereum.ABI;
 using Nethereum.ABI.FunctionEncoding;
 using Nethereum.ABI.Model;

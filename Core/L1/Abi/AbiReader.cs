@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.L1.Abi;
 
@@ -28,7 +28,7 @@ public ref struct AbiReader
 
     /// <summary>Reads an unsigned integer.</summary>
     /// <returns>Zero after a failure.</returns>
-    public UInt256 UInt256() => Protocol.Primitives.UInt256.FromBigEndian(Next());
+    public UInt256 UInt256() => Ethereum.Primitives.UInt256.FromBigEndian(Next());
 
     /// <summary>Reads an unsigned integer of at most 64 bits.</summary>
     /// <returns>Zero after a failure.</returns>
@@ -76,7 +76,7 @@ public ref struct AbiReader
     {
         ReadOnlySpan<byte> tail = Tail(out int length);
         Failed |= length > tail.Length;
-        return Failed ? default : Protocol.Primitives.Bytes.CopyOf(tail[..length]);
+        return Failed ? default : Ethereum.Primitives.Bytes.CopyOf(tail[..length]);
     }
 
     /// <summary>Reads a tuple; null where a value is missing or out of range.</summary>

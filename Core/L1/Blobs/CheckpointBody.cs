@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.IO.Compression;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Blobs;
 

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 
 namespace Cloud.L1.Blobs;
 

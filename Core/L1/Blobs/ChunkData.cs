@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Blobs;
 

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.IO.Compression;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 
 namespace Cloud.L1.Blobs;
 

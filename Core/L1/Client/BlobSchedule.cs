@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Numerics;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Transactions;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Client;
 

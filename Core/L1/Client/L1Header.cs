@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Rlp;
 
 namespace Cloud.L1.Client;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.L1.Client;
 
 /// <summary>Which events to read.</summary>

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Client;
 

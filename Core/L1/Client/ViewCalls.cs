@@ -1,6 +1,5 @@
 using Cloud.L1.Abi;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Client;
 

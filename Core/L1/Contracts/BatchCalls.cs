@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Bindings;
 using Cloud.Protocol.Locks;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Contracts;
 

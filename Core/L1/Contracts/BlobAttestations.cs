@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Messages;
 
 namespace Cloud.L1.Contracts;

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.L1.Contracts;
 
 /// <summary>Words of a contract's storage and of its events' topics.</summary>

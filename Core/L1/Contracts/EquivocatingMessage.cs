@@ -1,5 +1,4 @@
 using Cloud.L1.Bindings;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Contracts;
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Bindings;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Contracts;
 

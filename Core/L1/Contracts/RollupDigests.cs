@@ -1,7 +1,6 @@
 using System.Text;
+using Cloud.Ethereum.Crypto;
 using Cloud.L1.Abi;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Contracts;
 

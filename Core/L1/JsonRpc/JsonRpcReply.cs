@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.L1.JsonRpc;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.L1.JsonRpc;
 
 /// <summary>How L1 is reached. The section L1 of the configuration.</summary>

@@ -3,7 +3,7 @@ using System.Net.WebSockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Duties;
-using Cloud.Protocol.Inputs;
+using Cloud.Ethereum.Inputs;
 
 namespace Cloud.L1.JsonRpc;
 

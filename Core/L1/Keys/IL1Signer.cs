@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.L1.Keys;
 
 /// <summary>A key that signs for L1: transactions of a publisher, publications of a proposer.</summary>

@@ -4,9 +4,9 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Duties;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Keys;
 

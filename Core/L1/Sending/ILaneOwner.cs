@@ -1,5 +1,4 @@
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Sending;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.L1.Sending;
 
 /// <summary>Where a transaction was mined.</summary>

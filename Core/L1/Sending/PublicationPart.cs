@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Crypto;
 
 namespace Cloud.L1.Sending;
 

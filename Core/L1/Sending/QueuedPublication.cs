@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.L1.Sending;
 
 /// <summary>A publication that has not ended.</summary>

@@ -1,7 +1,6 @@
 using System.Text;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Rlp;
 using Cloud.Storage;
 
 namespace Cloud.L1.Sending;

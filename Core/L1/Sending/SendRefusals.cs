@@ -1,8 +1,7 @@
 using System.Globalization;
+using Cloud.Ethereum.Inputs;
 using Cloud.L1.Abi;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Sending;
 

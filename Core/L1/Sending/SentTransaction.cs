@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.L1.Sending;
 
 /// <summary>A signed transaction on its way to L1. Of those with one key and nonce, L1 keeps at most one.</summary>

@@ -1,5 +1,5 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Work;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Transactions;
 

@@ -1,5 +1,4 @@
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 using Orleans.Storage;
 
 namespace Cloud.Migrations.Clusters;

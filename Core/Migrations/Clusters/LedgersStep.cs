@@ -1,7 +1,6 @@
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
-using Cloud.Protocol.Primitives;
 using Orleans.Storage;
 
 namespace Cloud.Migrations.Clusters;

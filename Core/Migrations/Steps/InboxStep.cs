@@ -1,5 +1,4 @@
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Watching;
 using Cloud.Storage.Lmdb;
 using Cloud.Storage.Records;

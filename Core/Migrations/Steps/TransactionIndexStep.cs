@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Cloud.Execution.Blocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage.Lmdb;
 
 namespace Cloud.Migrations.Steps;

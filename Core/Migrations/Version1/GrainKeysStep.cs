@@ -5,7 +5,6 @@ using Cloud.Deployment.Folders;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.State;
 using Cloud.Migrations.Steps;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage;
 using Cloud.Storage.Lmdb;
 using Microsoft.Extensions.DependencyInjection;

@@ -3,10 +3,9 @@ using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
+using Cloud.Ethereum.Crypto;
 using Cloud.Network.Links;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
 
 namespace Cloud.Network.Gossiping;

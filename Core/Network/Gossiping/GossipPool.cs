@@ -1,9 +1,8 @@
 using System.Buffers.Binary;
 using Cloud.Duties.Memory;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Rlp;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 using Cloud.Protocol.Voting;
 
 namespace Cloud.Network.Gossiping;

@@ -1,11 +1,10 @@
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
 using Cloud.Protocol.Voting;

@@ -1,6 +1,6 @@
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Locks;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.LatePublishing;
 
 namespace Cloud.Network.Gossiping;

@@ -3,7 +3,6 @@ using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Network.Links;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 

@@ -1,4 +1,3 @@
-
 namespace Cloud.Network.Links;
 
 /// <summary>The frames between installations. docs/internals/peers.md has their fields.</summary>

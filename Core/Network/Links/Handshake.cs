@@ -2,10 +2,9 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using static System.FormattableString;
 
 namespace Cloud.Network.Links;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Rlp;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Rlp;
 
 namespace Cloud.Network.Links;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Network.Links;
 
 /// <summary>What a node decides by itself about its links to other installations.</summary>

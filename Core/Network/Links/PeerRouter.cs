@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Duties;
-using Cloud.Protocol.Primitives;
 using Microsoft.Extensions.Logging;
 using static System.FormattableString;
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Cloud.Duties;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
 using static System.FormattableString;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Network.Links;
 
 /// <summary>A connected peer.</summary>

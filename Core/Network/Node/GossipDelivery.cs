@@ -7,7 +7,6 @@ using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
 using Cloud.Protocol.Voting;

@@ -1,7 +1,6 @@
 using Cloud.Consensus.Ports;
 using Cloud.Network.Pulls;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 

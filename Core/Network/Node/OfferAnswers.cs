@@ -7,7 +7,6 @@ using Cloud.Duties;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Network.Node;

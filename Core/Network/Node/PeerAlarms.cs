@@ -4,7 +4,6 @@ using Cloud.Consensus.Signing;
 using Cloud.Duties.Alarms;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
-using Cloud.Protocol.Primitives;
 using static System.FormattableString;
 
 namespace Cloud.Network.Node;

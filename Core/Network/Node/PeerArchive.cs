@@ -1,7 +1,6 @@
 using Cloud.Consensus.Ports;
 using Cloud.Network.Links;
 using Cloud.Network.Pulls;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.ForkChoice;
 
 namespace Cloud.Network.Node;

@@ -6,7 +6,6 @@ using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Network.Pulls;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Network.Node;
 

@@ -7,7 +7,6 @@ using Cloud.Network.Links;
 using Cloud.Network.Ports;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Settlement.LatePublishing;
 

@@ -5,7 +5,6 @@ using Cloud.Network.Links;
 using Cloud.Network.Pulls;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
 
 namespace Cloud.Network.Node;

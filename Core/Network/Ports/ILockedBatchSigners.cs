@@ -1,4 +1,3 @@
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.LatePublishing;
 
 namespace Cloud.Network.Ports;

@@ -1,13 +1,12 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
+using Cloud.Ethereum.Crypto;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Network.Ports;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Network.Pulls;
 

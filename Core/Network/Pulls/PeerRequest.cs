@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Network.Links;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Network.Pulls;
 

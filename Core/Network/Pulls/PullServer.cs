@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Duties;
+using Cloud.Ethereum.Primitives;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Network.Ports;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Protocol.Batches;
 

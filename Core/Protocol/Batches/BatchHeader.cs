@@ -1,6 +1,5 @@
+using Cloud.Ethereum.Rlp;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 
 namespace Cloud.Protocol.Batches;
 

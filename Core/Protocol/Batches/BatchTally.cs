@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Protocol.Batches;
 

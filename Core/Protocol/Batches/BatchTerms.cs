@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Rlp;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 
 namespace Cloud.Protocol.Batches;
 

@@ -1,8 +1,7 @@
+using Cloud.Ethereum.Transactions;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Protocol.Batches;
 

@@ -1,6 +1,6 @@
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Protocol.Batches;
 

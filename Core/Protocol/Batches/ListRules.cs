@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 
 namespace Cloud.Protocol.Batches;

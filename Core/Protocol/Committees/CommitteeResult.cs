@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Protocol.Committees;
 
 /// <summary>A committee, or why there is none.</summary>

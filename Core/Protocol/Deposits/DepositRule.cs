@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Protocol.Deposits;
 
 /// <summary>Which messages from L1 a slot consumes: proposers choose by it, and everybody who re-executes checks by it.</summary>

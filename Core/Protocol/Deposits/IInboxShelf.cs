@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Protocol.Deposits;
 
 /// <summary>The stored messages from L1, of which an <see cref="Inbox"/> reads its older ones. Thread-safe.</summary>

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 
 namespace Cloud.Protocol.Deposits;
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Protocol.Faults;
 

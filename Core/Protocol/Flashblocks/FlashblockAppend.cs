@@ -1,5 +1,4 @@
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Blocks;
 
 namespace Cloud.Protocol.Flashblocks;
 

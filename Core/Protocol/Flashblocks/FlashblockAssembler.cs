@@ -1,6 +1,6 @@
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Tries;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Tries;
 
 namespace Cloud.Protocol.Flashblocks;
 

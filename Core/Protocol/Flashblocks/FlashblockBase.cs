@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 
 namespace Cloud.Protocol.Flashblocks;
 
@@ -41,7 +41,7 @@ public sealed record FlashblockBase(
             fields.UInt64("blockNumber"),
             fields.UInt64("gasLimit"),
             fields.UInt64("timestamp"),
-            fields.Bytes("extraData", Blocks.BlockHeader.MaxExtraDataLength),
+            fields.Bytes("extraData", Ethereum.Blocks.BlockHeader.MaxExtraDataLength),
             fields.UInt256("baseFeePerGas"));
         fields.End("base");
         return value;

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Protocol.Flashblocks;
 
 /// <summary>What a receiver does with a flashblock that is valid by itself (flashblocks 4.5). Only <see cref="Extend"/>, <see cref="Open"/> and <see cref="Replace"/> change what is pending.</summary>

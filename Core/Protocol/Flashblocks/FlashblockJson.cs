@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Protocol.Flashblocks;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Protocol.Flashblocks;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Protocol.Flashblocks;
 
 /// <summary>How flashblocks fit what came before them (flashblocks 4.5), as pure functions.</summary>

@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Text;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Ssz;
-using static Cloud.Protocol.Ssz.SszValue;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Ssz;
+using static Cloud.Ethereum.Ssz.SszValue;
 
 namespace Cloud.Protocol.Flashblocks;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Protocol.Flashblocks;
 
 /// <summary>What became of a transaction (flashblocks 1.1).</summary>

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Protocol.Flashblocks;
 
 /// <summary>A withdrawal from the consensus layer (EIP-4895). L2 blocks have none; the wire form has a place for them.</summary>

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Protocol.Messages;
 
 /// <summary>What checking a certificate gives.</summary>

@@ -1,5 +1,4 @@
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
+using Cloud.Ethereum.Rlp;
 
 namespace Cloud.Protocol.Messages;
 
@@ -116,7 +115,7 @@ public sealed record CheckpointHeader
     /// <param name="chunks">The chunks' hashes (<see cref="ChunkHeader.Hash"/>) in order.</param>
     /// <returns>Keccak-256 of their concatenation.</returns>
     public static Hash256 HashOfChunks(ReadOnlySpan<Hash256> chunks) =>
-        Crypto.Keccak256.Hash(System.Runtime.InteropServices.MemoryMarshal.AsBytes(chunks));
+        Ethereum.Crypto.Keccak256.Hash(System.Runtime.InteropServices.MemoryMarshal.AsBytes(chunks));
 
     /// <summary>Whether chunks are those that the header names: all of them, in order.</summary>
     /// <param name="chunks">The chunks' hashes (<see cref="ChunkHeader.Hash"/>).</param>

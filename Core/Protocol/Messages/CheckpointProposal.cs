@@ -1,5 +1,5 @@
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Rlp;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Rlp;
 
 namespace Cloud.Protocol.Messages;
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Rlp;
 
 namespace Cloud.Protocol.Messages;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Protocol.Messages;
 
 /// <summary>A position at which one key may sign one thing. Equal duties with different payloads are equivocation.</summary>

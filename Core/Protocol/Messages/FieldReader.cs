@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
 
 namespace Cloud.Protocol.Messages;
 
@@ -215,8 +215,8 @@ internal ref struct FieldReader
 
     internal Bloom Bloom(string field)
     {
-        ReadOnlySpan<byte> bits = Exactly(field, Blocks.Bloom.Length);
-        return Failed ? Blocks.Bloom.Empty : Blocks.Bloom.FromBytes(bits);
+        ReadOnlySpan<byte> bits = Exactly(field, Ethereum.Blocks.Bloom.Length);
+        return Failed ? Ethereum.Blocks.Bloom.Empty : Ethereum.Blocks.Bloom.FromBytes(bits);
     }
 
     internal AttestationKind AttestationKind(string field, bool mayBePrefix = false, bool mayBeOfChunk = false)
@@ -237,12 +237,12 @@ internal ref struct FieldReader
     internal Signature Signature(string field, bool mayBeEmpty = false)
     {
         ReadOnlySpan<byte> encoded = String(field);
-        if (Failed || (mayBeEmpty && encoded.Length == Crypto.Signature.EncodedLength && !encoded[..^1].ContainsAnyExcept((byte)0)))
+        if (Failed || (mayBeEmpty && encoded.Length == Ethereum.Crypto.Signature.EncodedLength && !encoded[..^1].ContainsAnyExcept((byte)0)))
         {
             return default;
         }
 
-        SignatureFault fault = Crypto.Signature.DecodeStrict(encoded, out Signature signature);
+        SignatureFault fault = Ethereum.Crypto.Signature.DecodeStrict(encoded, out Signature signature);
         if (fault != SignatureFault.None)
         {
             Refuse(new DecodeRefusal.InvalidSignature(field, fault));

@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Crypto;
 
 namespace Cloud.Protocol.Messages;
 

@@ -1,5 +1,5 @@
+using Cloud.Ethereum.Rlp;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Rlp;
 
 namespace Cloud.Protocol.Messages;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Protocol.Messages;
 
 /// <summary>What re-executing a chunk gave, according to who says that the chunk is invalid. Anybody can repeat it.</summary>

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Numerics;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 
 namespace Cloud.Protocol.Messages;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Protocol.Messages;
 
 /// <summary>Which rollup a message belongs to. Every signature is bound to it, and a message of another one is refused before any signature is looked at.</summary>

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Protocol.Messages;
 
 /// <summary>What a signature says: at this position stands this. Two statements of one key with equal duties and different hashes prove equivocation to anybody.</summary>

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Text;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Protocol.Proofs;
 

@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Blocks;
 
 namespace Cloud.Protocol.Proofs;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Protocol.Proposing;
 
 /// <summary>What L1 has before the slot.</summary>

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Protocol.Proposing;
 

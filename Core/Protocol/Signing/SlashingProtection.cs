@@ -1,6 +1,5 @@
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 
 namespace Cloud.Protocol.Signing;

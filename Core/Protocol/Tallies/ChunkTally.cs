@@ -1,7 +1,6 @@
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
 
 namespace Cloud.Protocol.Tallies;

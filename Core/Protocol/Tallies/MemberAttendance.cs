@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Protocol.Tallies;
 
 /// <summary>A committee member's part in one position.</summary>

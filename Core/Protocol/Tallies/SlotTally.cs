@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
 using Cloud.Protocol.Voting;
 
@@ -178,7 +177,7 @@ internal sealed class SlotTally(
             _named.Add((member, vote));
         }
 
-        KeyValuePair<int, Crypto.Signature>[] alike =
+        KeyValuePair<int, Ethereum.Crypto.Signature>[] alike =
         [
             .. _named.Where(named => named.Vote.CheckpointHash == vote.CheckpointHash && named.Vote.Data!.Blobs == blobs)
                 .Select(static named => KeyValuePair.Create(named.Member, named.Vote.Data!.Signature)),

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Protocol.Validation;
 
 /// <summary>What validation says about a message.</summary>

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Protocol.Voting;
 

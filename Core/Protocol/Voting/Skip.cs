@@ -1,6 +1,6 @@
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Rlp;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Rlp;
 
 namespace Cloud.Protocol.Voting;
 

@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Rlp;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Rlp;
 
 namespace Cloud.Protocol.Voting;
 

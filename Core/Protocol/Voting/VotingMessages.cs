@@ -1,7 +1,6 @@
+using Cloud.Ethereum.Rlp;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
 

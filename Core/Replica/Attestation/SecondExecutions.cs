@@ -1,13 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Attesting;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Head;
 using Cloud.Replica.Turns;

@@ -1,10 +1,9 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Cloud.Duties.Memory;
+using Cloud.Ethereum.Crypto;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 
 namespace Cloud.Replica.Batches;

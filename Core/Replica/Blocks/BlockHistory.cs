@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Bridge.Withdrawals;
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Blocks;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage.Lmdb;
 using LogFilter = Cloud.Execution.Blocks.LogFilter;
 

@@ -1,16 +1,16 @@
 using System.Buffers.Binary;
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Building;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
 using Cloud.L1.Blobs;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Replica.Blocks;
 

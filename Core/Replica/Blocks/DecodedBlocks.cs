@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Blocks;
-using Cloud.Protocol.Blocks;
 
 namespace Cloud.Replica.Blocks;
 

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage;
 
 namespace Cloud.Replica.Blocks;

@@ -1,6 +1,5 @@
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.State;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Replica.Blocks;
 

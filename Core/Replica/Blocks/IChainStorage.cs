@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Replica.Blocks;
 

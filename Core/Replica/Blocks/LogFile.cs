@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Blocks;
+using Cloud.Ethereum.Blocks;
 using Cloud.Storage;
 using Microsoft.Win32.SafeHandles;
 

@@ -1,10 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Replica.Blocks;
 

@@ -1,14 +1,13 @@
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Execution.Verification;
 using Cloud.L1.Client;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Watching;

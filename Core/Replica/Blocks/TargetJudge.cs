@@ -1,8 +1,8 @@
 using Cloud.Deployment.Fees;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Building;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Replica.Blocks;
 

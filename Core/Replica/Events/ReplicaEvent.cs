@@ -2,8 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Execution.Inclusion;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.ForkChoice;

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Replica.ForkChoice;
 
 /// <summary>A block of the rollup's chain.</summary>

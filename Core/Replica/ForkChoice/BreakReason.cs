@@ -1,6 +1,5 @@
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Replica.ForkChoice;

@@ -1,4 +1,3 @@
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Replica.ForkChoice;

@@ -1,7 +1,6 @@
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 using static Cloud.Protocol.Voting.ChainStanding;
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 
 namespace Cloud.Replica.ForkChoice;

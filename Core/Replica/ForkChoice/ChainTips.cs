@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Settlement.L1Events;
 

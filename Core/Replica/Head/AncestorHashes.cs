@@ -1,6 +1,5 @@
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Evm;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.ForkChoice;
 

@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Building;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Views;

@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Transactions;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
-using Cloud.Protocol.Transactions;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Replica.Head;

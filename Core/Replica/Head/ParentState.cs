@@ -1,6 +1,5 @@
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Building;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Replica.Head;
 

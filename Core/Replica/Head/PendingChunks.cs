@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Building;
 using Cloud.Execution.Verification;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Journaling;

@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
 using Cloud.Execution.Verification;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Verdicts;
 

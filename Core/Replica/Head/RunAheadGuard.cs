@@ -1,6 +1,5 @@
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Blocks;

@@ -1,5 +1,4 @@
 using Cloud.Execution.Inclusion;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Statuses;
 

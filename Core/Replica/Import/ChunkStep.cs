@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 
 namespace Cloud.Replica.Import;

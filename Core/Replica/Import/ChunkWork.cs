@@ -1,6 +1,4 @@
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Verdicts;
 
 namespace Cloud.Replica.Import;

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
 using Cloud.Replica.ForkChoice;

@@ -1,11 +1,10 @@
 using System.Runtime.ExceptionServices;
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Building;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Head;
 using Cloud.Replica.Production;

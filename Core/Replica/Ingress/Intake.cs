@@ -1,7 +1,5 @@
+using Cloud.Ethereum.Crypto;
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Turns;
 
 namespace Cloud.Replica.Ingress;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Attestation;
 using Cloud.Replica.Batches;

@@ -1,5 +1,4 @@
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 
 namespace Cloud.Replica.Ingress;

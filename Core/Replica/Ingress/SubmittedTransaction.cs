@@ -1,7 +1,6 @@
 using Cloud.Duties;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Options;
 using Cloud.Replica.Turns;
 using Cloud.Storage;

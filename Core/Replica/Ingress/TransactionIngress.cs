@@ -1,13 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
 using Cloud.Duties;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Prefetching;
 using Cloud.Execution.Processing;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Events;
 using Cloud.Replica.Head;
 using Cloud.Replica.Journaling;

@@ -1,5 +1,4 @@
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Replica.Journaling;
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Rlp;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Replica.Journaling;

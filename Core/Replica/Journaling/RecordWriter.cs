@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Node;
 using Cloud.Storage.Journals;

@@ -1,6 +1,5 @@
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Production;
 using Cloud.Replica.Verdicts;

@@ -1,8 +1,7 @@
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
-using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Head;

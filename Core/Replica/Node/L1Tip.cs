@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Replica.Node;
 
 /// <summary>The last checkpoint on L1, for who builds on it.</summary>

@@ -2,7 +2,6 @@ using Cloud.Deployment.Genesis;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;

@@ -1,7 +1,6 @@
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Head;
 using Cloud.Replica.Ingress;
 

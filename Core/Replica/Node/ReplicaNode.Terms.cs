@@ -1,4 +1,3 @@
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Journaling;
 
 namespace Cloud.Replica.Node;

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Replica.Production;
 
 /// <summary>A chunk to build: what <see cref="Protocol.Proposing.ProposerEffect.BuildChunk"/> asks for, and on what.</summary>

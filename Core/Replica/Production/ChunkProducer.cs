@@ -4,7 +4,6 @@ using Cloud.Execution.Building;
 using Cloud.Execution.Ordering;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Turns;
 using Cloud.Replica.Work;

@@ -1,5 +1,4 @@
 using Cloud.Duties.Alarms;
-using Cloud.Protocol.Transactions;
 using static System.FormattableString;
 
 namespace Cloud.Replica.Production;

@@ -1,5 +1,4 @@
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Journaling;
 
 namespace Cloud.Replica.Production;

@@ -1,7 +1,6 @@
 using Cloud.Execution.Building;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Attestation;

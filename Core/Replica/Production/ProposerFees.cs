@@ -1,8 +1,8 @@
 using Cloud.Deployment.Fees;
 using Cloud.Deployment.Genesis;
-using Cloud.Protocol.Blocks;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Head;
 

@@ -1,6 +1,5 @@
 using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Journaling;
 using Cloud.Settlement.BlobStores;

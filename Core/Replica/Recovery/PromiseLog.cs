@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage;
 using Microsoft.Win32.SafeHandles;
 

@@ -1,4 +1,4 @@
-using Cloud.Protocol.Blocks;
+using Cloud.Ethereum.Blocks;
 using Cloud.Replica.Statuses;
 
 namespace Cloud.Replica.Recovery;

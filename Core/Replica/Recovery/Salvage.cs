@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Blocks;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Journaling;
 using Cloud.Replica.Views;

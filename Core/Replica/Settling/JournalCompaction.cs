@@ -1,7 +1,6 @@
-using Cloud.Protocol.Blocks;
+using Cloud.Ethereum.Blocks;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Batches;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Head;

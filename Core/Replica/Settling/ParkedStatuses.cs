@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
 using Cloud.Replica.ForkChoice;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Duties.Alarms;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Attestation;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;

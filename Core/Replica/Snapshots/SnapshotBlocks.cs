@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Blocks;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage.Records;
 
 namespace Cloud.Replica.Snapshots;

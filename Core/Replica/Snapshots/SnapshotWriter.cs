@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Settlement.Watching;
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.ForkChoice;
 
 namespace Cloud.Replica.Statuses;

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Duties.Alarms;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Feed;
 using Cloud.Settlement.Following;
 

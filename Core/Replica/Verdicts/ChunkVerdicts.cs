@@ -1,4 +1,3 @@
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Turns;
 
 namespace Cloud.Replica.Verdicts;

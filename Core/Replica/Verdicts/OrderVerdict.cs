@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Replica.Verdicts;
 
 /// <summary>Whether a slot's chunks execute the lists that the committee has accepted.</summary>

@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.ForkChoice;
 
 namespace Cloud.Replica.Views;

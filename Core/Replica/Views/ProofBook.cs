@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 
 namespace Cloud.Replica.Views;

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Statuses;
 
 namespace Cloud.Replica.Views;

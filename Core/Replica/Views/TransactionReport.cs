@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Statuses;
 
 namespace Cloud.Replica.Views;

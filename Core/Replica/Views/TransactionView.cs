@@ -1,5 +1,4 @@
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Blocks;
 
 namespace Cloud.Replica.Views;
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Cloud.Execution.Evm;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Replica.Views;
 

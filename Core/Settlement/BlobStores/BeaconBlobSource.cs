@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Settlement.BlobStores;

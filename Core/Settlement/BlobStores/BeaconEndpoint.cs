@@ -4,11 +4,11 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using Cloud.Duties;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Work;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Settlement.BlobStores;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Duties;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Settlement.BlobStores;

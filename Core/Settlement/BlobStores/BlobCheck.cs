@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Transactions;
 using Cloud.L1.Work;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.BlobStores;
 

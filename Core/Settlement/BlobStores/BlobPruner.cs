@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Settlement.BlobStores;
 

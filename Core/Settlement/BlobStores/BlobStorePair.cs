@@ -1,4 +1,4 @@
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Settlement.BlobStores;
 

@@ -1,8 +1,7 @@
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.State;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Following;

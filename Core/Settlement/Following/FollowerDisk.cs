@@ -1,5 +1,4 @@
 using Cloud.Execution.State;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Following;
 

@@ -1,6 +1,6 @@
-using Cloud.Protocol.Blocks;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Transactions;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Settlement.Following;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Settlement.Following;
 
 /// <summary>How far a follower is.</summary>

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Evm;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Following;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Crypto;
 using Cloud.Settlement.BlobStores;
 using static System.FormattableString;
 

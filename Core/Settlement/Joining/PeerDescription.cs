@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Joining;
 

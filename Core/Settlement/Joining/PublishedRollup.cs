@@ -4,7 +4,6 @@ using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Rollups;
 
 namespace Cloud.Settlement.Joining;

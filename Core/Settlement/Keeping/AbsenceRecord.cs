@@ -2,7 +2,6 @@ using Cloud.Deployment.Governance;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Keeping;
 

@@ -1,5 +1,4 @@
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Keeping;
 

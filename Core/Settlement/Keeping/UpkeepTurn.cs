@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Keeping;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Settlement.L1Events;
 
 /// <summary>An L1 block.</summary>

@@ -4,7 +4,6 @@ using Cloud.L1.Sending;
 using Cloud.L1.Work;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Watching;
 

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Blobs;
 using Cloud.L1.Transactions;
 using Cloud.L1.Work;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Watching;
 

@@ -1,5 +1,4 @@
 using Cloud.Protocol.Locks;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.LatePublishing;
 

@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Rlp;
 using Cloud.L1.Contracts;
 using Cloud.L1.Work;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.LatePublishing;

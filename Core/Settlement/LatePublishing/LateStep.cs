@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Settlement.LatePublishing;
 
 /// <summary>What became of a late posting or a repair with the locked checkpoint of a slot.</summary>

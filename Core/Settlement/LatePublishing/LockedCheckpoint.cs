@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
 using Cloud.L1.Blobs;
 using Cloud.L1.Contracts;
 using Cloud.L1.Transactions;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 
 namespace Cloud.Settlement.LatePublishing;
 

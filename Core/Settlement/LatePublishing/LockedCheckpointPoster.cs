@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
 using Cloud.L1.Transactions;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.LatePublishing;

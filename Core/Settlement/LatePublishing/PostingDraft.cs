@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.LatePublishing;
 

@@ -1,5 +1,4 @@
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Promises;
 

@@ -1,10 +1,10 @@
 using System.Runtime.CompilerServices;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Slashing;

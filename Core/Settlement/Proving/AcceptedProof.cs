@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Settlement.Proving;
 
 /// <summary>A proof that a contract with vetoes has accepted.</summary>

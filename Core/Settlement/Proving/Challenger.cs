@@ -1,6 +1,5 @@
 using Cloud.Duties;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Watching;
 using Cloud.Storage;

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Settlement.Proving;
 
 /// <summary>The first block for which a prover gets another result than the chain.</summary>

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 
 namespace Cloud.Settlement.Proving;

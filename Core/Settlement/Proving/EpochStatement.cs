@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Watching;
 

@@ -1,6 +1,5 @@
 using Cloud.L1.Bindings;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Watching;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Watching;
 using Cloud.Storage;
 using static System.FormattableString;

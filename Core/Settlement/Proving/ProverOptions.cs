@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Proving;
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Governance;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Proving;
 

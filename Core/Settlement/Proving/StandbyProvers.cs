@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Governance;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Proving;
 

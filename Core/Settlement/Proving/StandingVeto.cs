@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Settlement.Proving;
 
 /// <summary>A veto that is not lifted. A lone one holds nothing that the standby has found true.</summary>

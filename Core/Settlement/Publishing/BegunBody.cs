@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Blobs;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Publishing;
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Blobs;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Publishing;
 

@@ -1,8 +1,8 @@
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Blobs;
 using Cloud.L1.Transactions;
 using Cloud.L1.Work;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Publishing;
 

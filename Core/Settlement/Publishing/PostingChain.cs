@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Publishing;
 

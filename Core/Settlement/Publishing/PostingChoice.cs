@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Numerics;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.Sending;
 using Cloud.L1.Transactions;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Publishing;
 

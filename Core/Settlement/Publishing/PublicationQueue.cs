@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Crypto;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Publishing;
 

@@ -1,8 +1,7 @@
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Rlp;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 
 namespace Cloud.Settlement.Publishing;
 

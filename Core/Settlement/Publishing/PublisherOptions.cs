@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Sending;
 using Cloud.L1.Transactions;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Publishing;

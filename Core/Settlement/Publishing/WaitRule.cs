@@ -1,9 +1,9 @@
 using Cloud.Deployment.Fees;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
 using Cloud.L1.Transactions;
 using Cloud.Protocol.Locks;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Publishing;
 

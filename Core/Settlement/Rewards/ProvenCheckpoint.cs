@@ -1,6 +1,5 @@
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Rewards;
 

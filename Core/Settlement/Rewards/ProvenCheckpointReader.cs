@@ -3,7 +3,6 @@ using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Rewards;
 

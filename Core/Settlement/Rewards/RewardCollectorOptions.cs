@@ -1,5 +1,4 @@
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Rewards;
 

@@ -7,7 +7,6 @@ using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Locks;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Rollups;
 

@@ -9,7 +9,6 @@ using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
 using Cloud.L1.Work;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Proving;

@@ -1,13 +1,13 @@
 using Cloud.Deployment.Governance;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
 using Cloud.L1.Work;
-using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Slashing;

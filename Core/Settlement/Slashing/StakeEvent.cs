@@ -1,7 +1,7 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Settlement.Slashing;

@@ -1,7 +1,7 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Slashing;

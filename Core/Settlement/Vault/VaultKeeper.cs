@@ -1,9 +1,9 @@
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Vault;

@@ -1,9 +1,9 @@
 using Cloud.Bridge.Withdrawals;
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Vault;
 

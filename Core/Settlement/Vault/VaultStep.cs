@@ -1,6 +1,6 @@
 using Cloud.Bridge.Withdrawals;
-using Cloud.Protocol.Inputs;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Inputs;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Settlement.Vault;
 

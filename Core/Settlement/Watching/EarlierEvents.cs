@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Duties;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Watching;
 

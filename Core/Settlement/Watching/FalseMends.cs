@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Settlement.Watching;
 
 /// <summary>What readers have learnt of mends that do not fit their checkpoints. Thread-safe.</summary>

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using static System.FormattableString;
 

@@ -4,7 +4,6 @@ using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Work;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Hashes = System.Collections.Immutable.ImmutableArray<Cloud.Protocol.Primitives.Hash256>;
 

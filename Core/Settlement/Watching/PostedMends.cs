@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Watching;
 

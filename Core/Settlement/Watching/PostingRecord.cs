@@ -4,7 +4,6 @@ using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Watching;
 

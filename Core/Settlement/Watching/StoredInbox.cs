@@ -1,5 +1,4 @@
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage.Records;
 
 namespace Cloud.Settlement.Watching;

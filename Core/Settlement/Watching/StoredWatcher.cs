@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Duties;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 using Cloud.Storage;
 using Cloud.Storage.Lmdb;

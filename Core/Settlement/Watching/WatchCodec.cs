@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Blocks;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 using Cloud.Storage.Records;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Settlement.Watching;
 
 /// <summary>What a watcher of the rollup contract has to know.</summary>

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 
 namespace Cloud.Storage.Lmdb;
 

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 
 namespace Cloud.Storage.Lmdb;
 

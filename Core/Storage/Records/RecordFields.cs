@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Storage.Records;
 

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Storage.Records;
 

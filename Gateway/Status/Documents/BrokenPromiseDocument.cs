@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.ForkChoice;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Slashing;

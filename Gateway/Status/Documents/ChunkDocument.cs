@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Ordering;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 
 namespace Cloud.Gateway.Status.Documents;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Faults;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Slashing;

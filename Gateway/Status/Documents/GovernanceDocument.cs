@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Governance;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 using static Cloud.Deployment.Governance.GovernanceText;
 
 namespace Cloud.Gateway.Status.Documents;

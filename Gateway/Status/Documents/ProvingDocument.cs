@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Proving;
 
 namespace Cloud.Gateway.Status.Documents;

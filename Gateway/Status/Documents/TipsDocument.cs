@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.ForkChoice;
 using Cloud.Settlement.L1Events;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 using Cloud.Replica.ForkChoice;
 using Cloud.Settlement.L1Events;
 

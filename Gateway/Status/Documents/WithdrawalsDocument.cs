@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Bridge.Withdrawals;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Gateway.Status.Documents;
 

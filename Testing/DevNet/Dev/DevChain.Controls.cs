@@ -1,6 +1,6 @@
 using System.Numerics;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Processing;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 

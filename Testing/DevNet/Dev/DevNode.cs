@@ -1,9 +1,8 @@
 using System.Text.Json.Nodes;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Processing;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;

@@ -1,5 +1,5 @@
 using Cloud.Deployment.Folders;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;

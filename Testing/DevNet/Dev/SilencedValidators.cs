@@ -3,7 +3,6 @@ using Cloud.Consensus.Ports;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Testing.Dev;
 

@@ -5,9 +5,9 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Ethereum.Crypto;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Crypto;
 
 namespace Cloud.Testing.L1;
 

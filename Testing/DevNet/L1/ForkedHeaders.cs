@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 
 namespace Cloud.Testing.L1;
 

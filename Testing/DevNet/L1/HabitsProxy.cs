@@ -1,9 +1,9 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.Http;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

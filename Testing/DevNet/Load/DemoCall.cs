@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Testing.Load;
 
 /// <summary>A transaction that is not signed yet.</summary>

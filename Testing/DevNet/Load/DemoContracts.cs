@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Testing.Load;
 

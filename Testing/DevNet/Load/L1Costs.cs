@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Hosting;

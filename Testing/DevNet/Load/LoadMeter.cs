@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Views;

@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Statuses;
 using Cloud.Silo.Hosting;
 using Cloud.Traffic;

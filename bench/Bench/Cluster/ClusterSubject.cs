@@ -1,8 +1,8 @@
 using Cloud.Cli.Clustering;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.JsonRpc;
 using Cloud.Load;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo;
 using Cloud.Testing;
 using Cloud.Testing.L1;

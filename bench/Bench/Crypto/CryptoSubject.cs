@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Crypto;
 
 namespace Cloud.Bench.Crypto;
 

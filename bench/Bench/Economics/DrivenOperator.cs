@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Publishing;
 

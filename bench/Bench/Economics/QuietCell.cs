@@ -1,13 +1,12 @@
 using Cloud.Deployment.Fees;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Transactions;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.Transactions;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 using Cloud.Testing;
 using Cloud.Testing.Load;
 

@@ -1,9 +1,7 @@
 using System.IO.Compression;
 using System.Numerics;
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Building;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Bench.Economics;
 

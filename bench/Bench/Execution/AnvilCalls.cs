@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 using Cloud.Testing.L1;
 
 namespace Cloud.Bench.Execution;

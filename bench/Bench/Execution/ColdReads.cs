@@ -1,12 +1,12 @@
 using System.Buffers.Binary;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
-using Cloud.Protocol.Primitives;
 using static Cloud.Bench.Execution.GasLoop;
 using static Cloud.Execution.Evm.Opcode;
 using Address = Cloud.Protocol.Primitives.Address;
-using Keccak256 = Cloud.Protocol.Crypto.Keccak256;
+using Keccak256 = Cloud.Ethereum.Crypto.Keccak256;
 
 namespace Cloud.Bench.Execution;
 

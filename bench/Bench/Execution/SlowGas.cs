@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using static Cloud.Bench.Execution.GasLoop;
 using static Cloud.Execution.Evm.Opcode;
 

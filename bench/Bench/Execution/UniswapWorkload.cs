@@ -1,12 +1,12 @@
 using System.Text.Json;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Evm.Journal;
 using Cloud.Execution.Processing;
 using Cloud.Execution.Simulation;
 using Cloud.Execution.State;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Testing.L1;
 
 namespace Cloud.Bench.Execution;

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Transactions;
 using Cloud.Replica.Events;
 using Cloud.Testing;
 

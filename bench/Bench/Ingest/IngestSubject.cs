@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using Cloud.Cli.Clustering;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Harness;
 using Cloud.L1.JsonRpc;
 using Cloud.Load;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 using Cloud.Traffic;

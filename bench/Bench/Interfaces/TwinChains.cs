@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Text.Json;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Processing;
 using Cloud.L1.Abi;
 using Cloud.Load.Age;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Testing;
 
 namespace Cloud.Bench.Interfaces;

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Numerics;
 using Cloud.Bench.Execution;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Transactions;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Transactions;
 using Cloud.Silo.Rollups;
 using Cloud.Traffic;
 

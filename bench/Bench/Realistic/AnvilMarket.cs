@@ -1,9 +1,8 @@
 using System.Text.Json;
 using Cloud.Bench.Clients;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.State;
 using Cloud.Load.Age;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Testing.L1;
 
 namespace Cloud.Bench.Realistic;

@@ -1,12 +1,12 @@
 using Cloud.Bench.Execution;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
 using Cloud.L1.Abi;
 using Cloud.Load.Age;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Testing;
 
 namespace Cloud.Bench.Realistic;

@@ -3,7 +3,6 @@ using Cloud.Deployment.Plans;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
 using Cloud.Load.Age;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Bench.Realistic;
 

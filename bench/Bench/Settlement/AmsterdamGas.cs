@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Bench.Settlement;

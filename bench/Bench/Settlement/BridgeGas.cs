@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using Cloud.Bridge.Withdrawals;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
+using Cloud.Ethereum.Tries;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
-using Cloud.Protocol.Tries;
 using Cloud.Testing.L1;
 
 namespace Cloud.Bench.Settlement;

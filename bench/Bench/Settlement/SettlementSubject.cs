@@ -1,6 +1,10 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Cloud.Deployment.Provisioning;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Harness;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
@@ -9,12 +13,8 @@ using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
 using Cloud.L1.Transactions;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Testing.L1;
 
 namespace Cloud.Bench.Settlement;

@@ -1,8 +1,7 @@
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
 using Cloud.Execution.Blocks;
 using Cloud.Gateway.Addresses;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Views;
 

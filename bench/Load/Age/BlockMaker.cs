@@ -1,15 +1,13 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.Building;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Blocks;
 using Cloud.Storage.Lmdb;
 

@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Testing.L1;
 using Cloud.Traffic;
 

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using Cloud.Bridge.Withdrawals;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.L1.Abi;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Testing;
 
 namespace Cloud.Load.Age;

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Cloud.Deployment.Folders;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage.Records;
 
 namespace Cloud.Load.Age;

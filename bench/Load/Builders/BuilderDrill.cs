@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.CommandLine;
 using System.Diagnostics;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Ordering;
 using Cloud.Harness;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Events;
 using Cloud.Testing;
 using Cloud.Testing.Load;

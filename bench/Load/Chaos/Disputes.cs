@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 using Cloud.Testing;
 
 namespace Cloud.Load.Chaos;

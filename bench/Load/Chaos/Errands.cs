@@ -1,13 +1,13 @@
 using System.Text.Json.Nodes;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Load.Operators;
-using Cloud.Protocol.Primitives;
 using Cloud.Testing;
 
 namespace Cloud.Load.Chaos;

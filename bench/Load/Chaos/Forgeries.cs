@@ -1,11 +1,11 @@
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
 using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.L1.Transactions;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 
 namespace Cloud.Load.Chaos;
 

@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Proving;
 using Cloud.Testing;
 using Cloud.Testing.L1;

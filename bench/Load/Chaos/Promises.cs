@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.ServerSentEvents;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Load.Chaos;
 

@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Keys;
 using Cloud.Load.Operators;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo;
 using Cloud.Testing;
 

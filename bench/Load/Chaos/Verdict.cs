@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Abi;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Settlement.Watching;
 

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Testing;
 
 namespace Cloud.Load.Chaos;

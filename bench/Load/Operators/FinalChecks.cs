@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Cloud.Protocol.Primitives;
 using static System.FormattableString;
 
 namespace Cloud.Load.Operators;

@@ -1,6 +1,4 @@
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Traffic;
 
 namespace Cloud.Load.Operators;

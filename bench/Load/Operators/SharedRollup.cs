@@ -1,9 +1,9 @@
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Keys;
 using Cloud.Load.Age;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Settlement.Joining;
 using Cloud.Testing;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.Tests.Pool;
 using Cloud.Execution.Tests.State;
-using Cloud.Protocol.Transactions;
 using Cloud.Storage.Lmdb;
 using FsCheck;
 using FsCheck.Fluent;

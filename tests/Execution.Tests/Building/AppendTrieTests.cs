@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Tries;
 using Cloud.Execution.Building;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Tries;
 using FsCheck;
 using FsCheck.Fluent;
 

@@ -1,5 +1,5 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Building;
-using Cloud.Protocol.Primitives;
 using FsCheck;
 using FsCheck.Fluent;
 

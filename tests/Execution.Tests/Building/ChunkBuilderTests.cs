@@ -1,4 +1,7 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
+using Cloud.Ethereum.Tries;
 using Cloud.Execution.Building;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
@@ -6,9 +9,6 @@ using Cloud.Execution.State;
 using Cloud.Execution.Tests.Pool;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
-using Cloud.Protocol.Tries;
 
 namespace Cloud.Execution.Tests.Building;
 

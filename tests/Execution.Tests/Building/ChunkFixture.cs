@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Building;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
 using Cloud.Execution.Tests.Pool;
 using Cloud.Execution.Verification;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Execution.Tests.Building;

@@ -2,9 +2,7 @@ using Cloud.Execution.Building;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Tests.Pool;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Tests.Building;
 

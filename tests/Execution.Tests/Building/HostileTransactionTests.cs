@@ -1,9 +1,9 @@
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Building;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Tests.Pool;
 using Cloud.Execution.Verification;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Tests.Building;
 
@@ -99,7 +99,7 @@ public sealed class HostileTransactionTests
             (Raw(Hostile[0].Send(0, gas: 20_999)), "intrinsic gas too low"),
             (Raw(Hostile[0].Send(0, gas: Cap + 1)), "transaction gas limit too high"),
             (Raw(Hostile[0].Sign(Hostile[0].Send(0, gas: 5_000_000).Fields with { To = null, Data = new byte[TransactionFields.MaxInitCodeLength + 1] })), "max initcode size exceeded"),
-            (Raw(new Transaction(Hostile[0].Send(0).Fields, new Protocol.Crypto.Signature(5, 1, 0))), "invalid sender"),
+            (Raw(new Transaction(Hostile[0].Send(0).Fields, new Ethereum.Crypto.Signature(5, 1, 0))), "invalid sender"),
             ([0x03, 0xc0], "transaction type not supported"),
         ];
         using ChunkBuilder builder = fixture.Builder();

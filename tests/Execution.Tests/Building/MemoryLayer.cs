@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
+using Cloud.Ethereum.Tries;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
-using Cloud.Protocol.Tries;
 
 namespace Cloud.Execution.Tests.Building;
 

@@ -1,10 +1,10 @@
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
 using Cloud.Execution.Tests.Pool;
 using Cloud.Execution.Tests.State;
 using Cloud.Execution.Verification;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Tests.Building;
 

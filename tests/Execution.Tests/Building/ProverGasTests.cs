@@ -1,11 +1,11 @@
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Building;
 using Cloud.Execution.Ordering;
 using Cloud.Execution.Tests.Evm;
 using Cloud.Execution.Tests.Pool;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Tests.Building;
 

@@ -1,3 +1,4 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Building;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Inclusion;
@@ -6,8 +7,6 @@ using Cloud.Execution.Pool;
 using Cloud.Execution.Tests.Evm;
 using Cloud.Execution.Tests.Pool;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Tests.Building;
 

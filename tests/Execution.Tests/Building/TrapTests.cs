@@ -1,10 +1,10 @@
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Building;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Tests.Pool;
 using Cloud.Execution.Verification;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Tests.Building;
 

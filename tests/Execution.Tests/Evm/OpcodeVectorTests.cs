@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests;
 
 namespace Cloud.Execution.Tests.Evm;

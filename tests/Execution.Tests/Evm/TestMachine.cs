@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Evm.Journal;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Tests.Evm;
 

@@ -1,5 +1,5 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Tests.Evm;
 
@@ -253,7 +253,7 @@ public sealed class VirtualMachineTests : IDisposable
         Address creator = Address.Parse("0x6ac7ea33f8831ea9dcc53393aaa88b25a785dbf0");
         Assert.Equal(Address.Parse("0xcd234a471b72ba2f1ccf0a70fcaba648a5eecd8d"), VirtualMachine.ContractAddress(creator, 0));
         Assert.Equal(Address.Parse("0x343c43a37d37dff08ae8c4a11544c718abb4fcf8"), VirtualMachine.ContractAddress(creator, 1));
-        using Protocol.Rlp.RlpWriter writer = Protocol.Rlp.RlpWriter.Rent();
+        using Ethereum.Rlp.RlpWriter writer = Ethereum.Rlp.RlpWriter.Rent();
         foreach (ulong nonce in (ulong[])[0x7f, 0x80, 0xff, 0x100, 0x123456, ulong.MaxValue - 1])
         {
             writer.Clear();
@@ -261,7 +261,7 @@ public sealed class VirtualMachineTests : IDisposable
             writer.Write(creator);
             writer.Write(nonce);
             writer.EndList(list);
-            Hash256 hash = Protocol.Crypto.Keccak256.Hash(writer.WrittenSpan);
+            Hash256 hash = Ethereum.Crypto.Keccak256.Hash(writer.WrittenSpan);
             Assert.Equal(new Address(Hash256.AsSpan(in hash)[12..]), VirtualMachine.ContractAddress(creator, nonce));
         }
     }

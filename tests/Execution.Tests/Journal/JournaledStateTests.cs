@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm.Journal;
 using Cloud.Execution.State;
-using Cloud.Protocol.Primitives;
 using FsCheck;
 using FsCheck.Fluent;
 

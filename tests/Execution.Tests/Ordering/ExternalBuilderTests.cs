@@ -5,8 +5,6 @@ using Cloud.Execution.Pool;
 using Cloud.Execution.Tests.Building;
 using Cloud.Execution.Tests.Pool;
 using Cloud.Execution.Verification;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Tests.Ordering;
 

@@ -2,7 +2,6 @@ using Cloud.Execution.Ordering;
 using Cloud.Execution.Tests.Building;
 using Cloud.Execution.Tests.Pool;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Tests.Ordering;
 

@@ -1,6 +1,4 @@
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Tests.Pool;
 

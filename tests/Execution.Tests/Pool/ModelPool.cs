@@ -1,7 +1,6 @@
 using System.Numerics;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Tests.Pool;
 

@@ -1,6 +1,6 @@
+using Cloud.Ethereum;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Pool;
-using Cloud.Protocol;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Tests.Pool;
 
@@ -164,7 +164,7 @@ public sealed class PoolAdmissionTests
     public void A_signature_without_a_key_has_no_sender()
     {
         PoolFixture fixture = new(rich: Alice);
-        Transaction transaction = new(Alice.Send(0).Fields, new Protocol.Crypto.Signature(5, 1, 0));
+        Transaction transaction = new(Alice.Send(0).Fields, new Ethereum.Crypto.Signature(5, 1, 0));
         Assert.StartsWith("invalid sender", fixture.Refuse<PoolRefusal.Invalid>(transaction).Message, StringComparison.Ordinal);
     }
 

@@ -1,8 +1,7 @@
+using Cloud.Ethereum;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
-using Cloud.Protocol;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Execution.Tests.Pool;
@@ -35,7 +34,7 @@ internal sealed class PoolFixture
 
     public TransactionPool Pool { get; }
 
-    public static Hash256 BlockHash(ulong number) => Protocol.Crypto.Keccak256.Hash(BitConverter.GetBytes(number));
+    public static Hash256 BlockHash(ulong number) => Ethereum.Crypto.Keccak256.Hash(BitConverter.GetBytes(number));
 
     public PoolAdmission.Added Accept(Transaction transaction) => Assert.IsType<PoolAdmission.Added>(Pool.Add(transaction));
 

@@ -1,5 +1,4 @@
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Tests.Pool;
 

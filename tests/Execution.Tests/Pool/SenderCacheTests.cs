@@ -1,6 +1,5 @@
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Tests.Pool;
 
@@ -47,7 +46,7 @@ public sealed class SenderCacheTests
     {
         SenderCache cache = new();
         Wallet[] wallets = [.. Enumerable.Range(0, 20).Select(number => new Wallet(number))];
-        Transaction[] transactions = [.. wallets.Select(wallet => wallet.Send(0)), new Transaction(wallets[0].Send(0).Fields, new Protocol.Crypto.Signature(5, 1, 0))];
+        Transaction[] transactions = [.. wallets.Select(wallet => wallet.Send(0)), new Transaction(wallets[0].Send(0).Fields, new Ethereum.Crypto.Signature(5, 1, 0))];
         Address?[] senders = new Address?[21];
         cache.Recover(transactions, senders, 2, TestContext.Current.CancellationToken);
         Assert.Equal([.. wallets.Select(wallet => (Address?)wallet.Address), null], senders);

@@ -1,6 +1,5 @@
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Tests.Pool;
 

@@ -1,9 +1,9 @@
 using System.Numerics;
 using System.Text;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Evm.Precompiles;
 using Cloud.Execution.Evm.Precompiles.Bn254;
-using Cloud.Protocol.Primitives;
 using FsCheck;
 using FsCheck.Fluent;
 

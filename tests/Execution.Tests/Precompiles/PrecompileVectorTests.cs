@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
+using Cloud.Ethereum;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Evm.Precompiles;
-using Cloud.Protocol;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests;
 
 namespace Cloud.Execution.Tests.Precompiles;

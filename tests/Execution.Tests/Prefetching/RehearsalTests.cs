@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Cloud.Ethereum.Crypto;
 using Cloud.Execution.Building;
 using Cloud.Execution.Prefetching;
 using Cloud.Execution.Processing;
@@ -6,9 +7,6 @@ using Cloud.Execution.State;
 using Cloud.Execution.Tests.Building;
 using Cloud.Execution.Tests.Pool;
 using Cloud.Execution.Tests.State;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Microsoft.Win32.SafeHandles;
 
 namespace Cloud.Execution.Tests.Prefetching;

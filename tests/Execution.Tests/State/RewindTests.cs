@@ -1,5 +1,4 @@
 using Cloud.Execution.State;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage.Lmdb;
 
 namespace Cloud.Execution.Tests.State;

@@ -1,6 +1,5 @@
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.State;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage.Lmdb;
 
 namespace Cloud.Execution.Tests.State;

@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Crypto;
 using Cloud.Execution.State;
 using Cloud.Execution.State.Tries;
-using Cloud.Protocol.Crypto;
 using Cloud.Storage.Lmdb;
 
 namespace Cloud.Execution.Tests.State;

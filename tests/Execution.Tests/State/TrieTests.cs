@@ -1,9 +1,9 @@
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
+using Cloud.Ethereum.Tries;
 using Cloud.Execution.State;
 using Cloud.Execution.State.Tries;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
-using Cloud.Protocol.Tries;
 using Cloud.Storage.Lmdb;
 
 namespace Cloud.Execution.Tests.State;

@@ -1,7 +1,7 @@
 using System.Text.Json;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.State;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Storage;
 using Cloud.Storage.Lmdb;
 

@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Tests.Tracing;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Tests.Tracing;
 

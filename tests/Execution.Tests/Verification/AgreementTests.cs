@@ -1,12 +1,11 @@
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
 using Cloud.Execution.Tests.Building;
 using Cloud.Execution.Tests.Pool;
 using Cloud.Execution.Tests.State;
 using Cloud.Execution.Verification;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using FsCheck;
 using FsCheck.Fluent;
 

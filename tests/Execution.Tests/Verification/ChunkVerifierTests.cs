@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Building;
 using Cloud.Execution.Tests.Building;
 using Cloud.Execution.Tests.Pool;
 using Cloud.Execution.Verification;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Tests.Verification;
 
@@ -105,7 +105,7 @@ public sealed class ChunkVerifierTests
             "max fee per gas less than block base fee" => Alice.Send(2, cap: 9),
             "invalid chain id" => Alice.Sign(Alice.Send(2).Fields with { ChainId = 5 }),
             "oversized data" => Alice.Send(2, gas: 6_000_000, dataLength: TransactionRules.DefaultMaxLength),
-            "invalid sender" => new Transaction(Alice.Send(2).Fields, new Protocol.Crypto.Signature(5, 1, 0)),
+            "invalid sender" => new Transaction(Alice.Send(2).Fields, new Ethereum.Crypto.Signature(5, 1, 0)),
             "intrinsic gas too low" => Alice.Send(2, gas: 20_000),
             _ => ChunkFixture.Deposits((Bob.Address, Bob.Address, 1, 1), (Bob.Address, Bob.Address, 1, 1))[1],
         };

@@ -1,8 +1,8 @@
+using Cloud.Ethereum.Crypto;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
 using Cloud.Execution.Tests.Building;
 using Cloud.Execution.Verification;
-using Cloud.Protocol.Crypto;
 
 namespace Cloud.Execution.Tests.Verification;
 

@@ -2,8 +2,8 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json;
 using Cloud.Deployment.Genesis;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
 
 namespace Cloud.Gateway.Tests.Conformance;
 

@@ -4,7 +4,6 @@ using Cloud.Duties;
 using Cloud.Execution.Pool;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Gateway.Tests.Eth;

@@ -1,5 +1,4 @@
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Gateway.Tests.Eth;
 

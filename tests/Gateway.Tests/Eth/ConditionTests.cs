@@ -1,12 +1,10 @@
 using System.Text.Json;
+using Cloud.Ethereum.Crypto;
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Options;
 using Cloud.Replica.Statuses;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Tests.Eth;
 

@@ -1,9 +1,7 @@
 using System.Text.Json;
+using Cloud.Ethereum.Crypto;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Gateway.Tests.Eth;
 

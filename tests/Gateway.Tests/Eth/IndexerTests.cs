@@ -1,8 +1,8 @@
 using System.Text.Json;
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Tests.Eth;
 

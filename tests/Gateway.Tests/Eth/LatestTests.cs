@@ -1,10 +1,8 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Cloud.Ethereum.Crypto;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Gateway.Tests.Eth;

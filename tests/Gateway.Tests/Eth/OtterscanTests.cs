@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Tests.Eth;
 

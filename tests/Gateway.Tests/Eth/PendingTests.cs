@@ -1,8 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
+using Cloud.Ethereum.Transactions;
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Gateway.Tests.Eth;
 

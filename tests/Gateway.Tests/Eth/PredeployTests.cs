@@ -1,10 +1,10 @@
 using System.Text;
 using Cloud.Bridge.Tokens;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.Tests.Support;
 using Cloud.L1.Abi;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Tests.Eth;
 

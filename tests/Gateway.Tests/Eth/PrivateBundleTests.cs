@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Gateway.Tests.Eth;
 

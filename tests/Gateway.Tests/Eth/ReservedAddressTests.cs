@@ -1,6 +1,4 @@
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Gateway.Tests.Eth;
 

@@ -1,9 +1,9 @@
 using System.Text.Json;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Gateway.Tests.Eth;
 

@@ -1,8 +1,6 @@
 using System.Text.Json;
+using Cloud.Ethereum.Crypto;
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Statuses;
 
 namespace Cloud.Gateway.Tests.Eth;

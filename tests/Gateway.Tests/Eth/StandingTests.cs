@@ -1,6 +1,5 @@
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Gateway.Tests.Eth;

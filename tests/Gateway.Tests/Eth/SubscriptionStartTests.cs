@@ -3,8 +3,6 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Cloud.Gateway.Subscriptions;
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Events;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;

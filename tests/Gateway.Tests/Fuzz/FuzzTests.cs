@@ -7,7 +7,6 @@ using System.Text.Json;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Metrics;
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Primitives;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 

@@ -5,7 +5,6 @@ using System.Text;
 using System.Text.Json;
 using Cloud.Gateway.Limits;
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Tests.Http;
 

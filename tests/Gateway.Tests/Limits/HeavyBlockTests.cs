@@ -1,9 +1,8 @@
 using System.Net.WebSockets;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Cloud.Ethereum.Blocks;
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Events;
 
 namespace Cloud.Gateway.Tests.Limits;

@@ -1,9 +1,8 @@
 using System.Text.Json;
 using Cloud.Deployment.Genesis;
 using Cloud.Duties.Memory;
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 

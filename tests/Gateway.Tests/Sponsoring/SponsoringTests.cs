@@ -1,11 +1,11 @@
 using System.Net;
 using System.Text.Json;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Keys;
 using Cloud.Gateway.Sponsoring;
 using Cloud.Gateway.Tests.Support;
-using Cloud.Protocol.Primitives;
 using Cloud.Tenants;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

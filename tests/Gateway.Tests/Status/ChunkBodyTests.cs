@@ -1,11 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Transactions;
 using Cloud.Gateway.Status;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Gateway.Tests.Status;
 

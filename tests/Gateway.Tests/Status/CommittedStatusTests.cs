@@ -6,7 +6,6 @@ using Cloud.Gateway.Webhooks;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.ForkChoice;

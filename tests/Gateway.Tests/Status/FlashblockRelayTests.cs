@@ -5,7 +5,6 @@ using Cloud.Gateway.Flashblocks;
 using Cloud.Gateway.Relays;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Harness;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Options;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

@@ -5,7 +5,6 @@ using System.Text.Json;
 using Cloud.Gateway.Flashblocks;
 using Cloud.Harness;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Gateway.Tests.Status;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.Status;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Microsoft.Extensions.DependencyInjection;
 

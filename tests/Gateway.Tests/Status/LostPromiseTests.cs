@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Cloud.Gateway.Status;
-using Cloud.Protocol.Primitives;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Gateway.Tests.Status;

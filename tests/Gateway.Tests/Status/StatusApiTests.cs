@@ -2,7 +2,6 @@ using System.Net;
 using System.Text.Json;
 using Cloud.Harness;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 
 namespace Cloud.Gateway.Tests.Status;

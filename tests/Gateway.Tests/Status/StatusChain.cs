@@ -1,13 +1,12 @@
 using System.Text;
 using System.Text.Json;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Crypto;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Protocol.Checkpoints;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Options;

@@ -1,7 +1,6 @@
 using Cloud.Duties.Memory;
+using Cloud.Ethereum.Transactions;
 using Cloud.Gateway.Status;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Gateway.Tests.Status;
 

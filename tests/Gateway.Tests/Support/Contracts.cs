@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Tests.Support;
 

@@ -1,6 +1,6 @@
 using Cloud.Deployment.Fees;
 using Cloud.Deployment.Genesis;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -3,7 +3,6 @@ using Cloud.Consensus.Signing;
 using Cloud.Grains.Tests.Support;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 
 namespace Cloud.Grains.Tests.Attesting;

@@ -4,7 +4,6 @@ using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Tests.Support;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Grains.Tests.Chunks;
 

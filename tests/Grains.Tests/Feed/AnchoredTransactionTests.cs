@@ -1,6 +1,6 @@
 using Cloud.Consensus.Feed;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Inclusion;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Grains.Tests.Feed;
 

@@ -1,4 +1,3 @@
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;

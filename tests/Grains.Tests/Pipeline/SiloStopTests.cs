@@ -1,6 +1,5 @@
 using Cloud.Consensus.Members;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Pipeline;
 
 namespace Cloud.Grains.Tests.Pipeline;

@@ -3,7 +3,6 @@ using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Tests.Support;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Grains.Tests.Slots;
 

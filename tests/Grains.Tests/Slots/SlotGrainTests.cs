@@ -6,7 +6,6 @@ using Cloud.Grains.Tests.Chunks;
 using Cloud.Grains.Tests.Support;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 
 namespace Cloud.Grains.Tests.Slots;

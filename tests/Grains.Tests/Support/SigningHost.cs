@@ -5,7 +5,6 @@ using Cloud.Duties;
 using Cloud.Duties.Alarms;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Logs;
 using Microsoft.Extensions.DependencyInjection;

@@ -7,7 +7,6 @@ using Cloud.Grains.Tests.Support;
 using Cloud.Protocol.Faults;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
 using Cloud.Protocol.Voting;
 

@@ -3,7 +3,6 @@ using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Tests.Support;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
 
 namespace Cloud.Grains.Tests.Validation;

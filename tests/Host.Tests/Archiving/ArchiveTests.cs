@@ -1,5 +1,5 @@
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Silo.Archiving;
 using Cloud.Storage;

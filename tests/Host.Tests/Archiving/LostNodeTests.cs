@@ -1,9 +1,8 @@
 using System.Text.Json;
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Transactions;
 using Cloud.Harness;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Silo;
 using Cloud.Testing;
 using Cloud.Testing.L1;

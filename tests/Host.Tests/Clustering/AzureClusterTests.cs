@@ -4,7 +4,6 @@ using Cloud.Grains.State;
 using Cloud.L1.Contracts;
 using Cloud.Migrations;
 using Cloud.Migrations.Clusters;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo;
 using Cloud.Silo.Providers;
 using Cloud.Silo.Tenants;

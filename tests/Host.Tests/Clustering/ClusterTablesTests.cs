@@ -10,7 +10,6 @@ using Cloud.Grains.Signing;
 using Cloud.Grains.State;
 using Cloud.Grains.Tallies;
 using Cloud.Harness;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Providers;

@@ -1,4 +1,3 @@
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Clustering;
 
 namespace Cloud.Host.Tests.Clustering;

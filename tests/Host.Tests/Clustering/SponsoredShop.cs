@@ -2,9 +2,9 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Text.Json;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Host.Tests.Fleet;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Silo.Hosting;
 using Cloud.Testing;
 

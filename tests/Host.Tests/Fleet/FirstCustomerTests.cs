@@ -3,8 +3,6 @@ using System.Net;
 using System.Text.Json;
 using Cloud.Deployment.Genesis;
 using Cloud.Host.Fleet;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 using Cloud.Tests;

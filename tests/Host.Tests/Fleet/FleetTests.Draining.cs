@@ -4,7 +4,6 @@ using Cloud.Deployment.Provisioning;
 using Cloud.Grains.Publishing;
 using Cloud.Host.Fleet;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Recovery;
 using Cloud.Silo;

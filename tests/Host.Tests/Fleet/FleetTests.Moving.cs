@@ -2,7 +2,6 @@ using System.Net;
 using System.Text.Json;
 using Cloud.Deployment.Folders;
 using Cloud.Host.Fleet;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Views;
 using Cloud.Testing;
 

@@ -5,7 +5,6 @@ using System.Text.Json;
 using Cloud.Deployment.Folders;
 using Cloud.Gateway.Tests.Keys;
 using Cloud.Host.Fleet;
-using Cloud.Protocol.Transactions;
 using Cloud.Storage;
 using Cloud.Testing;
 using Microsoft.AspNetCore.Routing;

@@ -1,11 +1,11 @@
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Provisioning;
+using Cloud.Ethereum.Primitives;
 using Cloud.Host.Fleet;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Hosting;
 using Cloud.Testing;
 using Cloud.Testing.L1;

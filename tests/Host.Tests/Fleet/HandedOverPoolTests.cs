@@ -1,13 +1,12 @@
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
 using Cloud.Host.Fleet;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;

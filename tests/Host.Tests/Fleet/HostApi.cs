@@ -1,10 +1,10 @@
 using System.Net;
 using System.Text;
 using System.Text.Json;
+using Cloud.Ethereum.Transactions;
 using Cloud.Harness;
 using Cloud.Host.Fleet;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Transactions;
 using Cloud.Silo.Hosting;
 using Cloud.Testing;
 using Cloud.Testing.L1;

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text.Json;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
-using Cloud.Protocol.Primitives;
 using Cloud.Testing;
 
 namespace Cloud.Host.Tests.Fleet;

@@ -1,5 +1,5 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo;
 using Cloud.Testing.L1;
 using Cloud.Tests;

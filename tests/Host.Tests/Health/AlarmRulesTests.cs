@@ -1,11 +1,10 @@
 using Cloud.Duties.Alarms;
+using Cloud.Ethereum.Crypto;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Faults;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Proving;

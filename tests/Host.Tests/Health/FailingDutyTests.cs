@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Cloud.Duties;
 using Cloud.Duties.Alarms;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Transactions;
 using Cloud.Replica.Ingress;
 using Cloud.Replica.Statuses;
 using Cloud.Silo.Adapters;

@@ -1,12 +1,12 @@
 using System.Text.Json;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Plans;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Proving;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;

@@ -1,11 +1,10 @@
 using System.Text.Json;
 using Cloud.Deployment.Folders;
 using Cloud.Duties.Alarms;
+using Cloud.Ethereum.Crypto;
 using Cloud.Host.Tests.Fleet;
 using Cloud.Host.Tests.Repair;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
 using Cloud.Settlement.Rollups;

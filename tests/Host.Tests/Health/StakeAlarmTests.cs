@@ -1,8 +1,8 @@
 using Cloud.Duties.Alarms;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Slashing;
 using Cloud.Silo.Health;
 using Microsoft.Extensions.Logging.Abstractions;

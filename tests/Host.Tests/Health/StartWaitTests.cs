@@ -9,7 +9,6 @@ using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Node;
 using Cloud.Replica.Options;
 using Cloud.Replica.Statuses;

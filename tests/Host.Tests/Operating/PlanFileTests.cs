@@ -7,7 +7,6 @@ using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
 using Cloud.Harness;
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 using Cloud.Testing.L1;
 using Spectre.Console;

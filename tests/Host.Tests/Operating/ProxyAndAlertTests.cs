@@ -5,7 +5,6 @@ using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Provisioning;
 using Cloud.Harness;
 using Cloud.Host.Tests.Fleet;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;

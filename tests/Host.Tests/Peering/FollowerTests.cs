@@ -1,12 +1,11 @@
 using System.Text.Json.Nodes;
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Transactions;
 using Cloud.Host.Tests.Repair;
 using Cloud.L1.Keys;
 using Cloud.Network.Links;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Statuses;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;

@@ -1,7 +1,6 @@
 using Cloud.Deployment.Genesis;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Settlement.Keeping;
 using Cloud.Silo;

@@ -1,8 +1,7 @@
+using Cloud.Ethereum.Transactions;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Statuses;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Repair;

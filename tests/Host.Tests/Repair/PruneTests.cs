@@ -1,7 +1,6 @@
 using Cloud.Deployment.Folders;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Statuses;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Repair;

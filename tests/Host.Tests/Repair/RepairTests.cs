@@ -4,7 +4,6 @@ using System.Text.Json;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
 using Cloud.Harness;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Statuses;

@@ -1,10 +1,9 @@
 using System.Text.Json;
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Transactions;
 using Cloud.Harness;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Rollups;

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.State;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;

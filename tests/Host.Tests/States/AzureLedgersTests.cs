@@ -5,7 +5,6 @@ using Azure.Storage.Blobs;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
-using Cloud.Protocol.Primitives;
 using Cloud.Silo.States;
 using Cloud.Testing.BlobStores;
 using Microsoft.Extensions.DependencyInjection;

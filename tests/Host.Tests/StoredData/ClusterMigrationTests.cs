@@ -7,7 +7,6 @@ using Cloud.Legacy;
 using Cloud.Migrations;
 using Cloud.Migrations.Clusters;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
 using Cloud.Silo.States;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,6 +1,5 @@
 using Cloud.Execution.Blocks;
 using Cloud.Migrations;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
 using Cloud.Testing;
 

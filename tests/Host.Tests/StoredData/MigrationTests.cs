@@ -7,7 +7,6 @@ using Cloud.Harness;
 using Cloud.L1.JsonRpc;
 using Cloud.Migrations;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Recovery;
 using Cloud.Settlement.Watching;
 using Cloud.Storage;

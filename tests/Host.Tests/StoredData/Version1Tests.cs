@@ -7,7 +7,6 @@ using Cloud.Grains.State;
 using Cloud.Grains.Tallies;
 using Cloud.Migrations;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
 using Cloud.Silo;
 using Cloud.Silo.States;

@@ -1,12 +1,12 @@
 using System.Text.Json;
 using Cloud.Deployment.Folders;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
 using Cloud.Legacy;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Rollups;
 using Cloud.Testing;

@@ -7,7 +7,6 @@ using Cloud.Harness;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
 using Cloud.Protocol.Voting;
 using Cloud.Settlement.Rollups;

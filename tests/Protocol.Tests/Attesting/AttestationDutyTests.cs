@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
 
 namespace Cloud.Protocol.Tests.Attesting;
@@ -151,7 +150,7 @@ public sealed class AttestationDutyTests
         ChunkParent genesis = new(0, TestRollup.Digest("genesis block"), null, null);
         ChunkParent first = ChunkParent.Of(chunks[0], chunks[0].Block.ComputeHash());
         ChunkLinkFault? Check(ChunkParent parent, ChunkHeader chunk) => ChunkLink.Check(_rollup.Timetable.Consensus, parent, chunk);
-        ChunkHeader With(ChunkHeader of, Address? producer = null, Hash256? inHash = null, Func<Protocol.Blocks.BlockHeader, Protocol.Blocks.BlockHeader>? block = null) =>
+        ChunkHeader With(ChunkHeader of, Address? producer = null, Hash256? inHash = null, Func<Ethereum.Blocks.BlockHeader, Ethereum.Blocks.BlockHeader>? block = null) =>
             new(of.Slot, producer ?? of.Producer, of.Index, of.IsLast, inHash ?? of.InHash, block?.Invoke(of.Block) ?? of.Block, of.Transactions);
 
         Assert.Null(Check(genesis, chunks[0]));

@@ -1,6 +1,5 @@
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
 
 namespace Cloud.Protocol.Tests.Batches;

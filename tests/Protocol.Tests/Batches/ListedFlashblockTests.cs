@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
 using FsCheck;
 using FsCheck.Fluent;

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using System.Text.Json;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
-using Cloud.Protocol.Transactions;
-using Cloud.Protocol.Tries;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
+using Cloud.Ethereum.Transactions;
+using Cloud.Ethereum.Tries;
 using FsCheck;
 using FsCheck.Fluent;
 

@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Json;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
-using Cloud.Protocol.Tries;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
+using Cloud.Ethereum.Tries;
 
 namespace Cloud.Protocol.Tests.Blocks;
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
 using Cloud.Protocol.Time;
 

@@ -1,8 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using FsCheck;
 using FsCheck.Fluent;
 

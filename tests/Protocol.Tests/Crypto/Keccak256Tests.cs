@@ -1,5 +1,5 @@
 using System.Text;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 
 namespace Cloud.Protocol.Tests.Crypto;
 

@@ -2,9 +2,9 @@ using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
 using System.Runtime.Intrinsics.X86;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Crypto.Lanes;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Crypto.Lanes;
+using Cloud.Ethereum.Primitives;
 using FsCheck;
 using FsCheck.Fluent;
 

@@ -1,5 +1,5 @@
 using System.Numerics;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 using FsCheck;
 using FsCheck.Fluent;
 using static Cloud.Protocol.Tests.Crypto.Points;

@@ -1,9 +1,9 @@
 using System.Numerics;
 using System.Runtime.InteropServices;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 using FsCheck;
 using FsCheck.Fluent;
-using static Cloud.Protocol.Crypto.Blst;
+using static Cloud.Ethereum.Crypto.Blst;
 
 namespace Cloud.Protocol.Tests.Crypto;
 

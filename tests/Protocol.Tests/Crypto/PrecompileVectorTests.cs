@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Protocol.Tests.Crypto;
 

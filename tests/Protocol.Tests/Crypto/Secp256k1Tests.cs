@@ -1,6 +1,6 @@
 using System.Text;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using FsCheck;
 using FsCheck.Fluent;
 

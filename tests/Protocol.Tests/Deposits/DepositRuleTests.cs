@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using FsCheck;
 using FsCheck.Fluent;
 
@@ -49,7 +49,7 @@ public sealed class DepositRuleTests
         Inbox inbox = Fill(30_000, 30_000, 30_000, 30_000);
         Assert.IsType<DepositOutcome.TooMany>(DepositRule.Expect(inbox, default, 0, inbox.HashAt(4), Limits));
         Assert.IsType<DepositOutcome.GoesBack>(DepositRule.Expect(inbox, inbox.HashAt(2), 0, inbox.HashAt(1), Limits));
-        Assert.IsType<DepositOutcome.Unknown>(DepositRule.Expect(inbox, default, 0, Cloud.Protocol.Crypto.Keccak256.Hash([1]), Limits));
+        Assert.IsType<DepositOutcome.Unknown>(DepositRule.Expect(inbox, default, 0, Cloud.Ethereum.Crypto.Keccak256.Hash([1]), Limits));
         Inbox heavy = Fill(200_000, 200_000);
         Assert.Equal(1UL, DepositRule.Choose(heavy, 0, Limits));
         Assert.IsType<DepositOutcome.TooMany>(DepositRule.Expect(heavy, default, 0, heavy.HashAt(2), Limits));

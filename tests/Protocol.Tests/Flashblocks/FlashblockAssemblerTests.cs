@@ -1,7 +1,7 @@
-using Cloud.Protocol.Blocks;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Tries;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Tries;
 
 namespace Cloud.Protocol.Tests.Flashblocks;
 

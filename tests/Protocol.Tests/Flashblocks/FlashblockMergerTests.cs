@@ -1,6 +1,6 @@
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Messages;
 
 namespace Cloud.Protocol.Tests.Flashblocks;

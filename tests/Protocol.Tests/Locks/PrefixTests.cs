@@ -1,6 +1,5 @@
 using System.Text;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
 using Cloud.Protocol.Tests.Support;
 using Cloud.Protocol.Validation;

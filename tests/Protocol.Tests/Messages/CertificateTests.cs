@@ -1,6 +1,5 @@
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using static Cloud.Protocol.Tests.Messages.Signers;
 
 namespace Cloud.Protocol.Tests.Messages;

@@ -1,5 +1,4 @@
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using static Cloud.Protocol.Tests.Messages.Signers;
 
 namespace Cloud.Protocol.Tests.Messages;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 using FsCheck;
 using FsCheck.Fluent;
 
@@ -113,7 +113,7 @@ public sealed class MessageCodecTests
         byte[] encoded = attestation.Encode();
         int v = encoded.AsSpan().IndexOf(attestation.Signature.ToArray()) + 64;
         encoded[v] -= 27;
-        Assert.Equal(new DecodeRefusal.InvalidSignature("signature", Protocol.Crypto.SignatureFault.RecoveryId), Refusal<ChunkAttestation>(encoded));
+        Assert.Equal(new DecodeRefusal.InvalidSignature("signature", Ethereum.Crypto.SignatureFault.RecoveryId), Refusal<ChunkAttestation>(encoded));
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using Cloud.Protocol.Faults;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 using static Cloud.Protocol.Tests.Messages.Signers;
 

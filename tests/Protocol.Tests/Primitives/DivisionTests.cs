@@ -1,5 +1,5 @@
 using System.Numerics;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Protocol.Tests.Primitives;
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Protocol.Tests.Support;
 

@@ -1,14 +1,14 @@
 using System.Collections.Immutable;
 using System.Text;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
+using Cloud.Ethereum.Tries;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Protocol.Tests.Support;
-using Cloud.Protocol.Transactions;
-using Cloud.Protocol.Tries;
 using Cloud.Protocol.Voting;
 
 namespace Cloud.Protocol.Tests.Proofs;

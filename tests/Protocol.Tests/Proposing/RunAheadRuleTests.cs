@@ -1,6 +1,5 @@
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Locks;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Tests.Support;
 using Cloud.Protocol.Time;

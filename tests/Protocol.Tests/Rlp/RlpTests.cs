@@ -1,6 +1,6 @@
 using System.Numerics;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
 using FsCheck;
 using FsCheck.Fluent;
 

@@ -1,6 +1,5 @@
 using System.Text;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
 using FsCheck;
 using FsCheck.Fluent;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 
 namespace Cloud.Protocol.Tests.Support;
 

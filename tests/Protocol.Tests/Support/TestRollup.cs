@@ -1,11 +1,10 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
-using Cloud.Protocol.Blocks;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;

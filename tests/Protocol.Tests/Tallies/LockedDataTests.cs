@@ -1,5 +1,4 @@
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Tests.Proofs;

@@ -1,7 +1,8 @@
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
+using Cloud.Ethereum.Transactions;
 using FsCheck;
 using FsCheck.Fluent;
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 
 namespace Cloud.Protocol.Tests.Transactions;
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
 
 namespace Cloud.Protocol.Tests.Tries;
 

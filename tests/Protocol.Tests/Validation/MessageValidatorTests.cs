@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Time;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
@@ -136,7 +136,7 @@ public sealed class MessageValidatorTests
         Assert.Equal(expected, Validator.Validate(new CheckpointProposal(Context, CheckpointHeader(Header()), Unrecoverable), Known, Now));
         Assert.Equal(expected, Validator.Validate(new Flashblock(Context, Payload(), Unrecoverable), Known, Now));
         Signature low = Chunk(Header()).Signature;
-        Signature high = new(low.R, Protocol.Crypto.Secp256k1.Order - low.S, (byte)(1 - low.YParity));
+        Signature high = new(low.R, Ethereum.Crypto.Secp256k1.Order - low.S, (byte)(1 - low.YParity));
         Assert.Equal(expected, Validator.Validate(new ChunkProposal(Context, Header(), high), Known, Now));
     }
 

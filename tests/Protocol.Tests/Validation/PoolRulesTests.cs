@@ -1,5 +1,4 @@
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
 
 namespace Cloud.Protocol.Tests.Validation;

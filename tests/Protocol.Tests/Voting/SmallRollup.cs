@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Blocks;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Voting;
 

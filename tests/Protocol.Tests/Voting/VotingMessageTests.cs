@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
 using Cloud.Protocol.Validation;
 using Cloud.Protocol.Voting;

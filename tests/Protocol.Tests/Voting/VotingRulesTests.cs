@@ -1,6 +1,5 @@
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Voting;
 

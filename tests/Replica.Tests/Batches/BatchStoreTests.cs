@@ -1,6 +1,5 @@
 using Cloud.Duties.Memory;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
 using Cloud.Replica.Batches;
 

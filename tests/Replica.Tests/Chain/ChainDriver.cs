@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.ForkChoice;

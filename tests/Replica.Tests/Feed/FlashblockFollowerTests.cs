@@ -1,6 +1,5 @@
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
 using Cloud.Replica.Feed;
 using Cloud.Replica.Tests.Support;

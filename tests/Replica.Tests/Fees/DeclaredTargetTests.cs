@@ -1,11 +1,10 @@
 using Cloud.Deployment.Fees;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.State;
 using Cloud.Protocol.Attesting;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Production;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Tests.Node;

@@ -1,6 +1,6 @@
 using Cloud.Deployment.Genesis;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 using Cloud.Replica.Tests.Node;
 
 namespace Cloud.Replica.Tests.Fees;

@@ -2,9 +2,9 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Deployment.Fees;
 using Cloud.Duties.Alarms;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Tests.Node;
 
 namespace Cloud.Replica.Tests.Fees;

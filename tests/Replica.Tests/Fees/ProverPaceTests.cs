@@ -1,14 +1,13 @@
 using Cloud.Deployment.Fees;
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Building;
 using Cloud.Protocol.Attesting;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;

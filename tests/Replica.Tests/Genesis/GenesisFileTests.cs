@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
 using Cloud.Replica.Tests.Node;
 

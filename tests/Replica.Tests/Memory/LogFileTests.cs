@@ -1,5 +1,5 @@
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Transactions;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Transactions;
 using Cloud.Replica.Blocks;
 using Cloud.Storage;
 

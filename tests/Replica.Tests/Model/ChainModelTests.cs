@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.ForkChoice;

@@ -1,7 +1,6 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Ingress;
 using Cloud.Replica.Statuses;
 

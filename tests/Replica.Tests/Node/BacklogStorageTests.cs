@@ -3,7 +3,6 @@ using Cloud.Execution.State;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
 using Cloud.Replica.Feed;

@@ -1,11 +1,11 @@
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Evm;
 using Cloud.Protocol.Attesting;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Feed;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Head;

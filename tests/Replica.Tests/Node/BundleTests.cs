@@ -1,8 +1,7 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Ingress;
 using Cloud.Replica.Options;
 using Cloud.Replica.Statuses;

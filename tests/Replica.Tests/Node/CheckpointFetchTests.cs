@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Cloud.Duties.Alarms;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Replica.Node;
 using Cloud.Replica.Sync;

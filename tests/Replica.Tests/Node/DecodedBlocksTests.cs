@@ -1,6 +1,5 @@
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Blocks;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 
 namespace Cloud.Replica.Tests.Node;

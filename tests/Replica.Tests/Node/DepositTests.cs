@@ -1,9 +1,9 @@
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Feed;
 using Cloud.Replica.ForkChoice;

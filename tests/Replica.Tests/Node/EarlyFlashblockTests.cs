@@ -1,6 +1,5 @@
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Options;
 using Cloud.Replica.Production;

@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Events;
 using Cloud.Replica.Ingress;
 

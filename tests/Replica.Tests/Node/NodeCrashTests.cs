@@ -1,13 +1,11 @@
 using System.Diagnostics;
 using System.Globalization;
+using Cloud.Ethereum.Crypto;
 using Cloud.Execution.State;
 using Cloud.Protocol.Checkpoints;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Feed;
 using Cloud.Replica.ForkChoice;

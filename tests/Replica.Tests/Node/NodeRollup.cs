@@ -1,14 +1,14 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Cloud.Deployment.Genesis;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Processing;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Validation;
 using Cloud.Protocol.Voting;
 using Cloud.Settlement.L1Events;

@@ -5,8 +5,6 @@ using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;

@@ -1,7 +1,7 @@
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Journaling;
 using Cloud.Storage;

@@ -5,8 +5,6 @@ using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Attestation;
 using Cloud.Replica.Blocks;

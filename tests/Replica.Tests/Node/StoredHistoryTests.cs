@@ -1,9 +1,7 @@
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Node;

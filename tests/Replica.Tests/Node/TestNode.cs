@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Governance;
 using Cloud.Duties.Alarms;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Checkpoints;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;

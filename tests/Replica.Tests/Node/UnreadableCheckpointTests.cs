@@ -1,5 +1,4 @@
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.L1Events;
 

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Options;

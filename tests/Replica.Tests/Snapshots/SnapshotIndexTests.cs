@@ -1,4 +1,3 @@
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Snapshots;
 using Cloud.Replica.Tests.Node;
 using Cloud.Settlement.BlobStores;

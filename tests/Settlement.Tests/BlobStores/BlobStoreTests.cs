@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Transactions;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Tests.Support;

@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using System.IO.Compression;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
 using Cloud.L1.Blobs;
 using Cloud.L1.Contracts;
 using Cloud.L1.Transactions;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Tests.Support;
 using FsCheck;

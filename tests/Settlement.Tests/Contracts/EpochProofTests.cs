@@ -1,12 +1,12 @@
 using System.Text.Json.Nodes;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Transactions;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;
@@ -143,7 +143,7 @@ public sealed class EpochProofTests(Anvil anvil)
         Hash256 statement = Keccak256.Hash([1]);
         ulong nonce =
             await anvil.Client.GetNonceAsync(Anvil.Rich, BlockTag.Latest, TestContext.Current.CancellationToken);
-        using Protocol.Rlp.RlpWriter writer = Protocol.Rlp.RlpWriter.Rent();
+        using Ethereum.Rlp.RlpWriter writer = Ethereum.Rlp.RlpWriter.Rent();
         int list = writer.BeginList();
         writer.Write(Anvil.Rich);
         writer.Write(nonce);

@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;

@@ -1,7 +1,7 @@
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Provisioning;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Joining;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;

@@ -1,11 +1,11 @@
 using System.Text.Json;
 using Cloud.Bridge.Tokens;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;

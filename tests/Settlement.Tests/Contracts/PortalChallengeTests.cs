@@ -1,7 +1,7 @@
 using Cloud.Bridge.Withdrawals;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Abi;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;

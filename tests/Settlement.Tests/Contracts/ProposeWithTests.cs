@@ -1,3 +1,4 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
@@ -5,7 +6,6 @@ using Cloud.L1.Contracts;
 using Cloud.L1.Transactions;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;

@@ -1,8 +1,8 @@
 using Cloud.Bridge.Withdrawals;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Tests.Contracts;
 

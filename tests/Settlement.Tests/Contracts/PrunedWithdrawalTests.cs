@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Cloud.Bridge.Withdrawals;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;

@@ -1,7 +1,7 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;

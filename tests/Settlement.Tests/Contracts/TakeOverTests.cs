@@ -1,10 +1,10 @@
 using Cloud.Deployment.Governance;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;

@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using Cloud.Bridge.Tokens;
 using Cloud.Bridge.Withdrawals;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;

@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Bindings;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Provisioning;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Tests.Deployment;
 

@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Provisioning;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo.Rollups;
 using Replayed = Cloud.Settlement.Tests.Support.AmsterdamReplay.Replayed;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Genesis;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo.Rollups;
 

@@ -2,7 +2,6 @@ using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Plans;
 using Cloud.Execution.Processing;
 using Cloud.L1.Blobs;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 
 namespace Cloud.Settlement.Tests.Deployment;

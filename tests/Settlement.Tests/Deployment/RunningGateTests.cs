@@ -4,7 +4,6 @@ using Cloud.Deployment.Plans;
 using Cloud.Deployment.Validators;
 using Cloud.Harness;
 using Cloud.L1.Abi;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Deployment;

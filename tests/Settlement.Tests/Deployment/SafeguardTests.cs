@@ -2,10 +2,10 @@ using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Upgrades;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo.Rollups;
 

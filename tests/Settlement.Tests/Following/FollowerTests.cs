@@ -1,15 +1,15 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Execution.Verification;
 using Cloud.L1.Blobs;
 using Cloud.L1.Contracts;
 using Cloud.L1.Transactions;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.L1Events;
@@ -409,7 +409,7 @@ public sealed class FollowerTests(ITestOutputHelper output) : IAsyncLifetime
 
     private sealed class BlockHeaderMark(TestChain chain)
     {
-        private readonly (Cloud.Protocol.Blocks.BlockHeader Head, Hash256 Hash, StateLayer Layer, ulong[] Nonces) _mark = chain.Mark();
+        private readonly (Cloud.Ethereum.Blocks.BlockHeader Head, Hash256 Hash, StateLayer Layer, ulong[] Nonces) _mark = chain.Mark();
 
         public void Reset(TestChain other) => other.Reset(_mark);
     }

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Bindings;
 using Cloud.L1.Blobs;
 using Cloud.L1.Contracts;
 using Cloud.L1.Transactions;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Rollups;

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Crypto;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Tests.Following;

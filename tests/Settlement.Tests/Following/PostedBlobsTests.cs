@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Tests.Following;

@@ -2,8 +2,8 @@ using System.Text.Json;
 using Cloud.Cli.Tests;
 using Cloud.Deployment.Fees;
 using Cloud.Deployment.Governance;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Governance;

@@ -1,9 +1,9 @@
 using Cloud.Deployment.Governance;
 using Cloud.Duties.Alarms;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Processing;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Tests.Governance;
 

@@ -1,6 +1,5 @@
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Upgrades;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Governance;

@@ -3,12 +3,12 @@ using Cloud.Cli;
 using Cloud.Cli.Funds;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Validators;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Governance;

@@ -3,10 +3,10 @@ using Cloud.Deployment.Folders;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Provisioning;
 using Cloud.Deployment.Upgrades;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo.Rollups;
 

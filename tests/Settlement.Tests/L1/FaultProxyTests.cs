@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Transactions;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Testing.L1;
 
@@ -97,9 +97,9 @@ public sealed class FaultProxyTests : IAsyncLifetime
     {
         SignedL1Transaction signed = Sign(0, blobs: true);
         BlobSidecar sidecar = Sidecars.One;
-        using Protocol.Rlp.RlpWriter writer = Protocol.Rlp.RlpWriter.Rent();
-        Protocol.Rlp.RlpReader envelope = new(signed.Raw.Span[1..]);
-        Assert.True(envelope.TryReadList(out Protocol.Rlp.RlpReader parts));
+        using Ethereum.Rlp.RlpWriter writer = Ethereum.Rlp.RlpWriter.Rent();
+        Ethereum.Rlp.RlpReader envelope = new(signed.Raw.Span[1..]);
+        Assert.True(envelope.TryReadList(out Ethereum.Rlp.RlpReader parts));
         Assert.True(parts.TryReadItem(out ReadOnlySpan<byte> body));
         writer.WriteRaw((byte)3);
         int list = writer.BeginList();

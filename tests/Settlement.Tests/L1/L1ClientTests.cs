@@ -1,9 +1,9 @@
 using System.Net;
 using System.Text;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo;

@@ -1,7 +1,6 @@
+using Cloud.Ethereum.Crypto;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Costs;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Publishing;

@@ -1,15 +1,15 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Blobs;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
 using Cloud.L1.Transactions;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Publishing;

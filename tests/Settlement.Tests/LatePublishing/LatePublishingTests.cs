@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Execution.Verification;
@@ -11,8 +13,6 @@ using Cloud.L1.Keys;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.LatePublishing;

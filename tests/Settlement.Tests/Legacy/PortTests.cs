@@ -2,7 +2,6 @@ using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Locks;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Tests.Support;
 

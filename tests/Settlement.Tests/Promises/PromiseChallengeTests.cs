@@ -1,14 +1,14 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.State;
 using Cloud.L1.Blobs;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
 using Cloud.L1.Transactions;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Protocol.Voting;
 using Cloud.Settlement.BlobStores;

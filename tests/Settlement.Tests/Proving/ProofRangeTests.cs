@@ -1,7 +1,6 @@
+using Cloud.Ethereum.Crypto;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Watching;

@@ -1,6 +1,6 @@
 using Cloud.Cli;
 using Cloud.Cli.Commands;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 using Cloud.Settlement.Tests.Support;
 using Spectre.Console;
 using static Cloud.Settlement.Tests.Proving.ProvingScene;

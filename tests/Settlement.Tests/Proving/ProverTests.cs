@@ -1,8 +1,8 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;

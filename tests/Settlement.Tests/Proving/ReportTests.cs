@@ -1,9 +1,8 @@
 using System.Text;
 using Cloud.Deployment.Governance;
 using Cloud.Duties.Alarms;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo.Health;

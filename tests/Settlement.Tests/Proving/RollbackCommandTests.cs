@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Cloud.Cli.Tests;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Proving;

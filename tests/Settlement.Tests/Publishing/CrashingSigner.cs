@@ -1,5 +1,4 @@
 using Cloud.L1.Keys;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Tests.Publishing;
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.Tests.Publishing;

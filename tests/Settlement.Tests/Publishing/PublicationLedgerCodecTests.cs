@@ -1,7 +1,6 @@
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Rlp;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 
 namespace Cloud.Settlement.Tests.Publishing;
 

@@ -1,5 +1,5 @@
+using Cloud.Ethereum.Crypto;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Crypto;
 
 namespace Cloud.Settlement.Tests.Publishing;
 

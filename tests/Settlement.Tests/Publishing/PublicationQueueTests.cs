@@ -1,5 +1,4 @@
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.Tests.Publishing;

@@ -1,6 +1,5 @@
 using System.Text;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Testing.L1;
 

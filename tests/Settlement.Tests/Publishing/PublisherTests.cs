@@ -1,7 +1,6 @@
 using Cloud.L1.Client;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Tests.Support;
 

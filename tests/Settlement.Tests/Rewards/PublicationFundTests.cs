@@ -3,7 +3,6 @@ using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Rewards;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;

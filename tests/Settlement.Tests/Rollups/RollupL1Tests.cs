@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -6,9 +8,7 @@ using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
 using Cloud.L1.Transactions;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;

@@ -1,5 +1,4 @@
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Crypto;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Tests.Support;
 

@@ -1,12 +1,12 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Duties.Alarms;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
 using Cloud.L1.Transactions;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Publishing;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Storage;

@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Tests.Support;
 

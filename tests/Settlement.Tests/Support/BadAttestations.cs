@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Crypto;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Tests.Support;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Cloud.Cli.Tests;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Tests.Support;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Replica.Sync;
 using Cloud.Settlement.Rollups;

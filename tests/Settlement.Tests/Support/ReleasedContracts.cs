@@ -1,7 +1,7 @@
 using System.Text.Json;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Tests.Support;
 

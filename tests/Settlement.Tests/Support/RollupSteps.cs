@@ -1,4 +1,6 @@
 using Cloud.Deployment.Governance;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
@@ -6,10 +8,8 @@ using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Transactions;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Tests.Support;
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
-using Cloud.Protocol.Tries;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
+using Cloud.Ethereum.Tries;
 
 namespace Cloud.Settlement.Tests.Support;
 

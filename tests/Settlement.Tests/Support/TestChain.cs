@@ -1,16 +1,16 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Blocks;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
+using Cloud.Ethereum.Tries;
 using Cloud.Execution.Building;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.L1.Blobs;
-using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
-using Cloud.Protocol.Tries;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Settlement.Tests.Support;

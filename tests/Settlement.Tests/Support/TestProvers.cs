@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Bindings;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Proving;
 
 namespace Cloud.Settlement.Tests.Support;

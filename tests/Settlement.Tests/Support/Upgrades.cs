@@ -1,7 +1,7 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Tests.Support;
 

@@ -1,8 +1,8 @@
 using Cloud.Bridge.Withdrawals;
 using Cloud.Deployment.Fees;
 using Cloud.Deployment.Governance;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Client;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Vault;
 
 namespace Cloud.Settlement.Tests.Vault;

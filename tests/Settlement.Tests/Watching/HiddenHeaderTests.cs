@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
@@ -8,7 +9,6 @@ using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Transactions;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;

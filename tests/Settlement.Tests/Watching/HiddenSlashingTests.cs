@@ -1,10 +1,9 @@
 using System.Text.Json.Nodes;
 using Cloud.Duties.Alarms;
+using Cloud.Ethereum.Crypto;
 using Cloud.Harness;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Health;

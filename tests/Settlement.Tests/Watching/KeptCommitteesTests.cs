@@ -1,7 +1,6 @@
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;
 

@@ -1,7 +1,6 @@
 using Cloud.Deployment.Folders;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Snapshots;
 using Cloud.Settlement.Tests.Proving;
 using Cloud.Settlement.Tests.Support;

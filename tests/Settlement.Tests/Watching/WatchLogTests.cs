@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;

@@ -1,5 +1,4 @@
 using Cloud.Consensus.Settings;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Events;
 using Cloud.Replica.Statuses;

@@ -6,7 +6,6 @@ using Cloud.Grains.Interfaces.Slots;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Attestation;
 using Cloud.Replica.Events;

@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Events;

@@ -4,7 +4,6 @@ using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Replica.Events;
 using Cloud.Settlement.Publishing;

@@ -1,10 +1,9 @@
+using Cloud.Ethereum.Crypto;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Slots;
 using Cloud.Network.Gossiping;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 using Cloud.Simulation.Peering;
 using Cloud.Simulation.Pipeline;

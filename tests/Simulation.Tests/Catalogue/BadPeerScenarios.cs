@@ -1,12 +1,12 @@
 using Cloud.Consensus.Feed;
 using Cloud.Consensus.Ports;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Inclusion;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Network.Pulls;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Simulation.Peering;
 using Cloud.Simulation.Pipeline;

@@ -1,8 +1,8 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
 using Cloud.Replica.Events;
 using Cloud.Replica.ForkChoice;

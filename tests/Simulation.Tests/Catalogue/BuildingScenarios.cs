@@ -1,11 +1,11 @@
 using Cloud.Consensus.Settings;
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Evm;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Blocks;

@@ -2,7 +2,6 @@ using Cloud.Network.Links;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Statuses;
 using Cloud.Simulation.Peering;
 using Cloud.Simulation.Pipeline;

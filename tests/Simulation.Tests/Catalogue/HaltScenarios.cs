@@ -1,3 +1,4 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Committees;
 using Cloud.Grains.Interfaces.Slots;
@@ -6,7 +7,6 @@ using Cloud.Grains.State;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Events;
 using Cloud.Replica.Views;

@@ -3,7 +3,6 @@ using Cloud.Network.Links;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 using Cloud.Simulation.Peering;
 using Cloud.Simulation.Pipeline;

@@ -5,7 +5,6 @@ using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;

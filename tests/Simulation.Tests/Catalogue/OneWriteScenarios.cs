@@ -1,7 +1,6 @@
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Grains.State;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;

@@ -1,9 +1,9 @@
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Events;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Statuses;

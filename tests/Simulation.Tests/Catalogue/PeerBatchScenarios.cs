@@ -1,8 +1,8 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Replica.Statuses;
 using Cloud.Simulation.Peering;

@@ -2,7 +2,6 @@ using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Replica.Statuses;
 using Cloud.Simulation.Peering;

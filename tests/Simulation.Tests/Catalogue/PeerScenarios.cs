@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Crypto;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Network.Gossiping;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Simulation.Peering;

@@ -1,4 +1,3 @@
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Tests.Support;

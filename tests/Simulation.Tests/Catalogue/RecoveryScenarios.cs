@@ -1,11 +1,11 @@
 using Cloud.Consensus.Settings;
+using Cloud.Ethereum.Primitives;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Publishing;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Grains.State;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;

@@ -1,7 +1,6 @@
 using Cloud.Consensus.Settings;
 using Cloud.Duties.Alarms;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Tests.Support;

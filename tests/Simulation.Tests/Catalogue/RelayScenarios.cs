@@ -1,5 +1,4 @@
 using Cloud.Network.Links;
-using Cloud.Protocol.Primitives;
 using Cloud.Simulation.Peering;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Tests.Support;

@@ -1,9 +1,9 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.State;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Statuses;

@@ -1,7 +1,6 @@
 using Cloud.Consensus.Settings;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
 using Cloud.Simulation.Peering;
 using Cloud.Simulation.Pipeline;

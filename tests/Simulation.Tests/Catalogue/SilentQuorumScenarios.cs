@@ -1,5 +1,4 @@
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Tests.Support;

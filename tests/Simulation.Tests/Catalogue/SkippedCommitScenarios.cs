@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Events;
 using Cloud.Simulation.Peering;

@@ -1,8 +1,7 @@
+using Cloud.Ethereum.Blocks;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Grains.Interfaces.Feed;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Simulation.Tests.Support;
 using Cloud.Simulation.Pipeline;

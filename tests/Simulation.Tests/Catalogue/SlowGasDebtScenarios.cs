@@ -1,4 +1,4 @@
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Tests.Support;

@@ -1,5 +1,5 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Grains.Interfaces.Feed;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Events;
 using Cloud.Replica.Statuses;

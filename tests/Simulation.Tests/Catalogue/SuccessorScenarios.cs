@@ -2,7 +2,6 @@ using Cloud.Network.Gossiping;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Views;
 using Cloud.Simulation.Peering;

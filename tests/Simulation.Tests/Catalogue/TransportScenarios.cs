@@ -5,7 +5,6 @@ using Cloud.Grains.Interfaces.Validators;
 using Cloud.Grains.Publishing;
 using Cloud.Grains.State;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Scheduling;

@@ -2,7 +2,6 @@ using Cloud.Duties.Alarms;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Network.Node;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Replica.Statuses;
 using Cloud.Simulation.Peering;

@@ -1,9 +1,8 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
 using Cloud.Consensus.Signing;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Simulation.Doubles;
 

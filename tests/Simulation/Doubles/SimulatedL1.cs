@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;

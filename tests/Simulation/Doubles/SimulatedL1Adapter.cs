@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Rlp;
 using Cloud.L1.Transactions;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 using Cloud.Protocol.Time;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;

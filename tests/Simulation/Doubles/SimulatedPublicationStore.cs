@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Serialization;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Publishing;
 using Orleans.Storage;
 

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Publishing;
 

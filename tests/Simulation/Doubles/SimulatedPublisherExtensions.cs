@@ -1,6 +1,5 @@
 using Cloud.Grains.Publishing;
 using Cloud.Grains.State;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Publishing;
 using Cloud.Silo.Pipeline;
 using Microsoft.Extensions.DependencyInjection;

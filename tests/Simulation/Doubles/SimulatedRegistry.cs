@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Simulation.Doubles;
 

@@ -1,7 +1,6 @@
+using Cloud.Ethereum.Crypto;
 using Cloud.Network.Gossiping;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Simulation.Pipeline;
 
 namespace Cloud.Simulation.Peering;

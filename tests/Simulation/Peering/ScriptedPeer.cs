@@ -1,7 +1,6 @@
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Simulation.Pipeline;
 
 namespace Cloud.Simulation.Peering;

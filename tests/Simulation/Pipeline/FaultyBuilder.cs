@@ -1,8 +1,7 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Building;
 using Cloud.Execution.Ordering;
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Node;
 
 namespace Cloud.Simulation.Pipeline;

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
+using Cloud.Ethereum.Transactions;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Network.Gossiping;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Simulation.Pipeline;

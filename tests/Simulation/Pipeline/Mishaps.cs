@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Primitives;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Production;
 using Cloud.Settlement.L1Events;

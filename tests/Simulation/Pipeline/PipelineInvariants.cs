@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
 using Cloud.Replica.ForkChoice;

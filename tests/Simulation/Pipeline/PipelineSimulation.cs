@@ -1,4 +1,3 @@
-
 namespace Cloud.Simulation.Pipeline;
 
 /// <summary>Runs scenarios of the slot pipeline under the deterministic simulator, with the invariants of the design checked after every step.</summary>

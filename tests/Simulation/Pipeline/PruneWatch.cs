@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Simulation.Pipeline;
 
 /// <summary>The invariant that the chain builds within two slots after a prune or a roll-back.</summary>

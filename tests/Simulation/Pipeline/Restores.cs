@@ -1,6 +1,6 @@
+using Cloud.Ethereum.Primitives;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Ingress;

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Signing;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Simulation.Pipeline;
 

@@ -1,7 +1,7 @@
 using Cloud.Consensus.Signing;
+using Cloud.Ethereum.Primitives;
 using Cloud.Network.Links;
 using Cloud.Network.Ports;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Rollups;
 using Cloud.Silo.Pipeline;
 using Cloud.Silo.Transports;

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Execution.Evm.Journal;
 

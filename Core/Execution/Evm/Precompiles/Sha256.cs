@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Cloud.Protocol.Crypto;
+using Cloud.Ethereum.Crypto;
 
 namespace Cloud.Execution.Evm.Precompiles;
 

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.State.Tries;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Execution.State.Tries;
 
 /// <summary>An account or a slot.</summary>

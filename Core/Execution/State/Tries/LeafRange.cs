@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Execution.State.Tries;
 
 /// <summary>All leaves below a place, where they are so few that hashing them again is cheap.</summary>

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Execution.State.Tries;
 
 /// <summary>A hashed key as the way through a trie: 64 half bytes.</summary>

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.State.Tries;
 

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
+using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Primitives;
 
 namespace Cloud.Execution.State.Tries;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Primitives;
-
 namespace Cloud.Execution.State.Tries;
 
 /// <summary>A key to change, with the place of its change in the caller's list.</summary>
