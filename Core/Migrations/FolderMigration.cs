@@ -35,6 +35,7 @@ internal sealed class FolderMigration(string folder, Action<string>? say = null)
         new TransactionIndexStep(),
         new InboxStep(),
         new JournalStep(),
+        new FollowerStep(),
     ];
 
     /// <summary>Gives the bytes that are free on the disk of a path.</summary>

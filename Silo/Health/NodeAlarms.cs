@@ -85,7 +85,7 @@ internal static class NodeAlarms
         "state-diverged",
         AlarmSeverity.NotReady,
         "Do not rely on this chain's state. Keep the data folder, and run cloud prove on another machine: if it "
-        + "follows the checkpoint, delete the folder follower here and restart; if not, the committee is faulty.");
+        + "follows the checkpoint, move the folder replica away and restart; if not, the committee is faulty.");
 
     public static AlarmKind CheckpointUnreadable { get; } = new(
         "checkpoint-unreadable",

@@ -49,7 +49,7 @@ internal sealed class ProvingAlarms(AlarmRegistry alarms)
             SenderOutcome.NotMined slow => slow.Explain($"Transaction {slow.Hash} was not mined in time", "."),
             SenderOutcome.Reverted reverted => $"Transaction {reverted.Receipt.TransactionHash} reverted.",
             _ => step.Events.OfType<FollowerEvent.Waiting>()
-                .FirstOrDefault(static waiting => waiting.Cause == HaltCause.LocalFault)?.Message,
+                .FirstOrDefault(static waiting => waiting.Cause != HaltCause.DataMissing)?.Message,
         };
         string? cause = fault is null ? failed?.ToString()
             : step.Statement is { } due ? Invariant($"The proof up to checkpoint {due.To} does not reach L1: {fault}")
@@ -75,7 +75,7 @@ internal sealed class ProvingAlarms(AlarmRegistry alarms)
                     stuck.Number,
                     Invariant($"This node cannot execute checkpoint {stuck.Number}: {stuck.Reason}."),
                     "That says nothing about the committee. If the node does not repair itself, check its CPU and "
-                        + "disk, delete the folder follower and restart.");
+                        + "disk, move the folders replica and watcher away, and restart.");
                 break;
             case FollowerEvent.Unreadable unreadable:
                 Raise(

@@ -75,7 +75,7 @@ internal sealed class L1Check(IL1Client client)
         L1Block? block = await first.OrDefaultAsync().ConfigureAwait(false);
         bool startsLater = HasSnapshots
             || Directory.Exists(Path.Combine(dataFolder, StoredWatcher.FolderName))
-            || Directory.Exists(Path.Combine(dataFolder, ReplicaFolder.FollowerName));
+            || Directory.Exists(Path.Combine(dataFolder, ReplicaFolder.Name));
         if (block is null && startsLater
             && await HasContractAsync(deployment, cancellationToken).ConfigureAwait(false))
         {

@@ -309,7 +309,8 @@ public sealed class RollupHost : IAsyncDisposable
     {
         string folder = _options.DataFolder;
         Action<string> say = _options.Progress ?? (static _ => { });
-        NodeSnapshots snapshots = new(silo, _archive?.Store, _peering.Clients, Deployment, L1Client, Clock);
+        NodeSnapshots snapshots =
+            new(silo, _archive?.Store, _peering.Clients, Deployment, L1Client, Clock) { Proves = role.Signs };
         RollupNodeOptions options = NodeOptionsOf(silo, prover).WithPeers(_peering, Deployment.Genesis.Timing);
         ArchivedIncidents? incidents = FindIncidents(silo, role);
         NodeRepair repair = _repair = new(folder, Clock, say);
@@ -335,7 +336,7 @@ public sealed class RollupHost : IAsyncDisposable
             return await RollupNode.OpenAsAsync(role, Deployment, L1Client, options, Clock).ConfigureAwait(false);
         }).ConfigureAwait(false);
         Own(() => Node.DisposeAsync());
-        repair.Attach(Replica, Alarms);
+        repair.Attach(Replica);
         bool lacksPromises = await Replica.BeginSyncAsync(Path.Combine(folder, PromiseFile)).ConfigureAwait(false) > 0;
         bool hasPeers = silo.IsClustered || !_peering.Clients.IsEmpty;
         TimeSpan peerTimeout = hasPeers && lacksPromises ? Deployment.Genesis.Timing.Slot : TimeSpan.Zero;

@@ -13,7 +13,6 @@ using Cloud.L1.Keys;
 using Cloud.L1.Transactions;
 using Cloud.Legacy;
 using Cloud.Migrations;
-using Cloud.Replica.Blocks;
 using Cloud.Replica.Node;
 using Cloud.Replica.Options;
 using Cloud.Settlement.BlobStores;
@@ -163,10 +162,8 @@ public sealed class RollupNode : IAsyncDisposable
             publications = keys.Publisher is null ? null
                 : options.SharesStorage ? new GrainPublicationStore(genesis.Rollup)
                 : LmdbPublicationStore.Open(Path.Combine(folder, "publications"));
-            WorldState followed = RebuiltRollup.OpenWorld(Path.Combine(folder, "follower"), genesis);
             await ready.ConfigureAwait(false);
-            return new RollupNode(
-                role, new NodeParts(deployment, keys, client, options, time, replica, publications, followed));
+            return new RollupNode(role, new NodeParts(deployment, keys, client, options, time, replica, publications));
         }
         catch
         {

@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
-using Cloud.Duties.Alarms;
 using Cloud.Execution.State;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Import;
 using Cloud.Replica.Node;
 using Cloud.Replica.Recovery;
 using Cloud.Settlement.Watching;
-using Cloud.Silo.Health;
 using Cloud.Storage;
 using Cloud.Storage.Lmdb;
 
@@ -14,11 +12,11 @@ namespace Cloud.Silo.Repair;
 
 /// <summary>Decides what a node rebuilds, and stops the node for it. The next start does the rest.</summary>
 /// <remarks>A stopped replica gives no verdict and builds nothing, so its validators sign no further block.</remarks>
-internal sealed class NodeRepair : IAlarmListener, IDisposable
+internal sealed class NodeRepair : IDisposable
 {
     /// <summary>The folders that a repair moves, and L1 fills again.</summary>
     internal static readonly ImmutableArray<string> Rebuildable =
-        [ReplicaFolder.Name, ReplicaFolder.FollowerName, "publications", StoredWatcher.FolderName];
+        [ReplicaFolder.Name, "publications", StoredWatcher.FolderName];
 
     // So many processes in a row that ended abruptly and early may have met a page that LMDB cannot survive.
     private const int CrashesBeforeCheck = 2;
@@ -90,7 +88,7 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
     }
 
     /// <summary>Watches the node that <see cref="OpenAsync"/> has opened.</summary>
-    internal void Attach(ReplicaNode replica, AlarmRegistry alarms)
+    internal void Attach(ReplicaNode replica)
     {
         StorageException? early;
         lock (_gate)
@@ -98,7 +96,6 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
             (_replica, early, Replaced) = (replica, _damage, _log.Replaced);
         }
 
-        alarms.Subscribe(this);
         if (early is not null)
         {
             OnDamage(early);
@@ -138,24 +135,7 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
     internal void ForgetStarts() => File.Delete(StartsFile);
 
     /// <summary>L1 contradicts the replica.</summary>
-    internal void OnContradiction(Contradiction found) => Stop(
-        found.Cause,
-        found.IsDivergence ? [ReplicaFolder.Name] : [ReplicaFolder.Name, ReplicaFolder.FollowerName],
-        isOnce: found.IsDivergence);
-
-    /// <inheritdoc/>
-    public void OnRaised(Alarm alarm, Exception? exception)
-    {
-        if (alarm.Kind == NodeAlarms.StateDiverged)
-        {
-            Stop(alarm.Cause, [ReplicaFolder.FollowerName], isOnce: true);
-        }
-    }
-
-    /// <inheritdoc/>
-    public void OnCleared(Alarm alarm)
-    {
-    }
+    internal void OnContradiction(Contradiction found) => Stop(found.Cause, ReplicaFolder.Name, found.IsDivergence);
 
     /// <inheritdoc/>
     public void Dispose()
@@ -205,14 +185,14 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
         // An open watcher empties its store by itself, and only when L1 can fill it again.
         if (FolderOf(damage.File) is { } folder and not StoredWatcher.FolderName)
         {
-            Stop(CauseOf(damage), [folder], isOnce: false);
+            Stop(CauseOf(damage), folder, isOnce: false);
         }
     }
 
     /// <param name="cause">A sentence.</param>
-    /// <param name="folders">What to rebuild.</param>
+    /// <param name="folder">What to rebuild.</param>
     /// <param name="isOnce">Whether the same cause after a rebuild shows that the data was not at fault.</param>
-    private void Stop(string cause, ImmutableArray<string> folders, bool isOnce)
+    private void Stop(string cause, string folder, bool isOnce)
     {
         StorageException stop;
         lock (_gate)
@@ -225,7 +205,7 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
             _isOver = true;
             try
             {
-                stop = _log.TryRequest(cause, folders, _time.GetUtcNow())
+                stop = _log.TryRequest(cause, [folder], _time.GetUtcNow())
                     ? new(StorageFault.CorruptFile, _dataFolder, cause, "The node restarts, and repairs this.")
                     : TooOften(cause);
             }

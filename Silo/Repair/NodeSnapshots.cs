@@ -13,7 +13,7 @@ using static System.FormattableString;
 
 namespace Cloud.Silo.Repair;
 
-/// <summary>A node's use of snapshots: it starts from its archive's or a peer's newest, and writes new ones.</summary>
+/// <summary>A node's use of snapshots: it starts from one of its archive or of a peer, and writes new ones.</summary>
 /// <param name="silo">The settings.</param>
 /// <param name="archive">The node's archive; null for none.</param>
 /// <param name="peers">Asked where the archive has no usable snapshot.</param>
@@ -28,11 +28,14 @@ internal sealed class NodeSnapshots(
     IL1Client client,
     TimeProvider time)
 {
-    /// <summary>A restore executes at most the blocks of this time again, and those that were not proven yet.</summary>
+    /// <summary>A restore executes the blocks of up to this time again, and those whose proof is still open.</summary>
     private static readonly TimeSpan LongestInterval = TimeSpan.FromHours(6);
 
     private static readonly AlarmKind Failed = new(
         "snapshot-failed", AlarmSeverity.Degraded, "Check the archive (--blobs), and its free space.");
+
+    /// <inheritdoc cref="SnapshotInstaller.Proves"/>
+    internal bool Proves { get; init; }
 
     /// <summary>The time between two snapshots. A young chain grows quickly for its size, so it gets more.</summary>
     private TimeSpan Interval => TimeSpan.FromTicks(Math.Clamp(
@@ -44,7 +47,7 @@ internal sealed class NodeSnapshots(
     internal static LogArchive[] LogsOf(INamedStore? archive, IReadOnlyList<PeerClient> peers) =>
         [.. SourcesOf(archive, peers).Select(static source => new LogArchive(source))];
 
-    /// <summary>Fills the folders that the node lacks from its own old state, or else from a snapshot.</summary>
+    /// <summary>Creates a missing replica from the node's own old state, or else from a snapshot.</summary>
     /// <remarks>A snapshot can be of any age. Without either, the node executes L1's history.</remarks>
     /// <exception cref="RollupStartException">
     /// The store, L1 or the disk fails, or there is neither a snapshot nor that history: the next start may succeed.
@@ -52,9 +55,7 @@ internal sealed class NodeSnapshots(
     internal async Task InstallAsync(
         string dataFolder, IEnumerable<string> setAside, Action<string> say, CancellationToken cancellationToken)
     {
-        bool hasReplica = Directory.Exists(Path.Combine(dataFolder, ReplicaFolder.Name));
-        bool hasFollower = Directory.Exists(Path.Combine(dataFolder, ReplicaFolder.FollowerName));
-        if (hasReplica && hasFollower)
+        if (Directory.Exists(Path.Combine(dataFolder, ReplicaFolder.Name)))
         {
             return;
         }
@@ -74,7 +75,7 @@ internal sealed class NodeSnapshots(
             return;
         }
 
-        if (silo.Archive && !hasReplica && faults is [var unanswered])
+        if (silo.Archive && faults is [var unanswered])
         {
             throw new RollupStartException(
                 $"{unanswered} A start from a snapshot would lose the archive's old states.",
@@ -87,8 +88,9 @@ internal sealed class NodeSnapshots(
             SnapshotStore store = new(source, deployment.Genesis.Rollup);
             try
             {
-                SnapshotManifest used = await new SnapshotInstaller(store, deployment, client) { Skipped = say }
-                    .InstallNodeAsync(dataFolder, cancellationToken).ConfigureAwait(false);
+                SnapshotInstaller installer = new(store, deployment, client) { Skipped = say, Proves = Proves };
+                SnapshotManifest used =
+                    await installer.InstallNodeAsync(dataFolder, cancellationToken).ConfigureAwait(false);
                 say(Invariant($"starting from the snapshot of checkpoint {used.Checkpoint}, which L1 has proven"));
                 return;
             }

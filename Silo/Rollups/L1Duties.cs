@@ -63,7 +63,7 @@ public sealed partial class L1Duties : HostedDuties
         _proving = new ProvingAlarms(alarms);
     }
 
-    /// <summary>How far the chain is rebuilt from L1 and blobs alone. Its state root is an independent check of the replica's.</summary>
+    /// <summary>How far the prover has held the chain against L1 and its blobs.</summary>
     public FollowerProgress Followed => _prover.Follower.Progress;
 
     /// <summary>Whether the prover runs also while another silo has the other duties.</summary>

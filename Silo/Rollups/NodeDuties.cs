@@ -9,6 +9,7 @@ using Cloud.L1.Client;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
 using Cloud.Replica.Blocks;
+using Cloud.Replica.Node;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Keeping;
 using Cloud.Settlement.LatePublishing;
@@ -117,8 +118,8 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
     {
         RollupDeployment deployment = node.Deployment;
         StoredWatcher watcher = services.GetRequiredService<RollupL1>().Watcher;
-        Follower follower =
-            RebuiltRollup.Follow(deployment, watcher, node.Blobs, node.Followed, node.Replica.Senders, node.Time);
+        Follower follower = RebuiltRollup.Follow(
+            deployment, watcher, node.Blobs, new VerifiedChain(node.Replica), node.Replica.Senders, node.Time);
         Func<bool> isPublisher = node.IsPublisher(services);
         return new L1Duties(
             node.Proving.OpenProver(follower, node.Options.DataFolder, _senders, node.Clock, isPublisher, node.Time),

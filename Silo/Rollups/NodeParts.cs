@@ -2,7 +2,6 @@ using Cloud.Consensus.Settings;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
 using Cloud.Duties.Alarms;
-using Cloud.Execution.State;
 using Cloud.Grains.Publishing;
 using Cloud.Grains.State;
 using Cloud.L1.Client;
@@ -43,11 +42,10 @@ internal sealed class NodeParts : IAsyncDisposable
         RollupNodeOptions options,
         TimeProvider time,
         ReplicaNode replica,
-        IPublicationStore? publications,
-        WorldState followed)
+        IPublicationStore? publications)
     {
         (Deployment, Keys, Client, Options, Time) = (deployment, keys.Validators, client, options, time);
-        (Replica, _publications, Followed) = (replica, publications, followed);
+        (Replica, _publications) = (replica, publications);
         Urgency = new PostingUrgency(time);
         Proving = new NodeProving(deployment, keys.Prover, options.Prover, client);
         GenesisConfig genesis = deployment.Genesis;
@@ -130,9 +128,6 @@ internal sealed class NodeParts : IAsyncDisposable
     /// <summary>Blobs of posted checkpoints.</summary>
     public BlobArchive Blobs { get; }
 
-    /// <summary>The state that the prover derives from L1.</summary>
-    public WorldState Followed { get; }
-
     /// <summary>What this process has sent to L1, for the books.</summary>
     public SentTransactions Sent { get; } = new();
 
@@ -180,7 +175,7 @@ internal sealed class NodeParts : IAsyncDisposable
             Blobs,
             new RollupL1Options
             {
-                Watcher = RebuiltRollup.WatcherOptionsOf(Deployment, Replica.Disk!, Followed),
+                Watcher = RebuiltRollup.WatcherOptionsOf(Deployment, Replica.Disk!),
                 Folder = Path.Combine(Options.DataFolder, StoredWatcher.FolderName),
                 StartsWithoutL1 = Options.StartsWithoutL1,
                 Context = Deployment.Genesis.Context,
@@ -204,7 +199,6 @@ internal sealed class NodeParts : IAsyncDisposable
         await Replica.DisposeAsync().ConfigureAwait(false);
         Publisher?.Dispose();
         (_publications as IDisposable)?.Dispose();
-        Followed.Dispose();
         _beacon?.Dispose();
     }
 }

@@ -72,7 +72,6 @@ public sealed class LostDepositTests : IDisposable
         }
 
         Directory.Delete(Path.Combine(Data, "replica"), recursive: true);
-        Directory.Delete(Path.Combine(Data, "follower"), recursive: true);
         File.Delete(Path.Combine(Data, "promises"));
         await using RollupHost restored = await StartAsync(NewL1());
         await StoppedChain.UntilAsync(() => restored.Replica.FindReport(promised) is not null, restored);

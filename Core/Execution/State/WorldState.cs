@@ -186,6 +186,14 @@ public sealed partial class WorldState : IDisposable
     /// <summary>Closes the files. Nobody may use a layer any more.</summary>
     public void Dispose() => Disk.Dispose();
 
+    /// <inheritdoc cref="StateImport.SetOrigin"/>
+    internal void SetOrigin(byte[] origin)
+    {
+        using StateBatch batch = new(Disk);
+        batch.Put(StateLayout.Origin, origin);
+        Disk.Commit(batch, null);
+    }
+
     /// <summary>Reads every record, those of the history too, and so verifies all checksums.</summary>
     /// <returns>The number of records.</returns>
     internal long CheckRecords() => Disk.Store.CheckRecords();

@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Ethereum.Blocks;
-using Cloud.Ethereum.Transactions;
-using Cloud.Ethereum.Tries;
 using Cloud.Execution.Building;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
@@ -19,11 +17,9 @@ public sealed class ChunkVerification : IDisposable
     private readonly TimeProvider _time;
     private readonly int _maxThreads;
     private readonly List<StateChanges> _changes = [];
-    private readonly AppendTrie<Transaction> _transactionTrie = new(static (transaction, writer) => writer.WriteRaw(transaction.Raw.Span));
     private readonly ChunkVerifier _verifier;
-    private readonly PackedLength? _packed;
+    private readonly ChunkClaims _claims;
     private ChunkExecution _execution;
-    private ChunkLimits _claimed;
     private bool _isDisposed;
 
     internal ChunkVerification(IStateLayer parent, ChunkContext context, in ChunkLimits limits, SenderCache senders, TimeProvider time, int maxThreads, ChunkVerifier verifier)
@@ -31,7 +27,7 @@ public sealed class ChunkVerification : IDisposable
         _verifier = verifier;
         _parent = parent;
         _execution = new ChunkExecution(parent, context);
-        _packed = context.CountsPackedData ? new PackedLength() : null;
+        _claims = new ChunkClaims(context, limits);
         _limits = limits;
         _senders = senders;
         _time = time;
@@ -59,7 +55,7 @@ public sealed class ChunkVerification : IDisposable
 
         // Stays broken unless it gets to the end, by whatever way it leaves.
         IsBroken = true;
-        return CheckContext(header) ?? CheckSizes(transactions, header) ?? CheckTransactionsRoot(transactions, header) ?? Finish(transactions, header, deadline, cancellationToken);
+        return _claims.Check(transactions, header) ?? Finish(transactions, header, deadline, cancellationToken);
     }
 
     /// <summary>Adds a flashblock. Its header follows from what it says and from the transactions so far, and costs no more where there are many.</summary>
@@ -77,10 +73,11 @@ public sealed class ChunkVerification : IDisposable
         }
 
         IsBroken = true;
-        BlockHeader header = FlashblockAssembler.HeaderOf(fields, diff, RootWith(transactions));
+        BlockHeader header = FlashblockAssembler.HeaderOf(fields, diff, _claims.RootWith(transactions));
         Hash256 hash = header.ComputeHash();
         return hash == diff.BlockHash
-            ? CheckContext(header) ?? CheckSizes(transactions, header) ?? Finish(transactions, header, DateTimeOffset.MaxValue, cancellationToken)
+            ? _claims.CheckBesideRoot(transactions, header)
+                ?? Finish(transactions, header, DateTimeOffset.MaxValue, cancellationToken)
             : new VerificationResult.StateMismatch(HeaderField.ParentHash, hash.ToString(), diff.BlockHash.ToString());
     }
 
@@ -91,7 +88,7 @@ public sealed class ChunkVerification : IDisposable
         {
             _isDisposed = true;
             _execution.Dispose();
-            _packed?.Dispose();
+            _claims.Dispose();
             _verifier.Closed();
         }
     }
@@ -157,90 +154,11 @@ public sealed class ChunkVerification : IDisposable
         return new VerificationResult.Valid(Verified);
     }
 
-    private static VerificationResult.StateMismatch? Compare<T>(HeaderField field, T expected, T actual)
-        where T : IEquatable<T> =>
-        expected.Equals(actual) ? null : new VerificationResult.StateMismatch(field, expected.ToString()!, actual.ToString()!);
-
     private static VerificationResult.StateMismatch? CheckOutcome(BlockHeader own, BlockHeader claimed) =>
-        Compare(HeaderField.GasUsed, own.GasUsed, claimed.GasUsed)
-        ?? Compare(HeaderField.ReceiptsRoot, own.ReceiptsRoot, claimed.ReceiptsRoot)
-        ?? Compare(HeaderField.LogsBloom, own.LogsBloom, claimed.LogsBloom)
-        ?? Compare(HeaderField.StateRoot, own.StateRoot, claimed.StateRoot);
-
-    private VerificationResult.StateMismatch? CheckContext(BlockHeader header)
-    {
-        ChunkContext context = _execution.Context;
-        return Compare(HeaderField.ParentHash, context.ParentHash, header.ParentHash)
-            ?? Compare(HeaderField.Number, context.Number, header.Number)
-            ?? Compare(HeaderField.Timestamp, context.Timestamp, header.Timestamp)
-            ?? Compare(HeaderField.FeeRecipient, context.FeeRecipient, header.FeeRecipient)
-            ?? Compare(HeaderField.GasLimit, context.GasLimit, header.GasLimit)
-            ?? Compare(HeaderField.BaseFeePerGas, context.BaseFeePerGas, header.BaseFeePerGas)
-            ?? Compare(HeaderField.PrevRandao, context.PrevRandao, header.PrevRandao)
-            ?? Compare(HeaderField.ParentBeaconBlockRoot, context.ParentBeaconBlockRoot, header.ParentBeaconBlockRoot)
-            ?? Compare(HeaderField.ExtraData, context.ExtraData, header.ExtraData)
-            ?? Compare(HeaderField.WithdrawalsRoot, KnownHashes.EmptyTrieRoot, header.WithdrawalsRoot)
-            ?? Compare(HeaderField.BlobGasUsed, 0UL, header.BlobGasUsed)
-            ?? Compare(HeaderField.ExcessBlobGas, 0UL, header.ExcessBlobGas)
-            ?? (context.RequestsHash == header.RequestsHash
-                ? null
-                : new VerificationResult.StateMismatch(HeaderField.RequestsHash, $"{context.RequestsHash}", $"{header.RequestsHash}"));
-    }
-
-    private VerificationResult? CheckSizes(ImmutableArray<Transaction> transactions, BlockHeader header)
-    {
-        // Sizes are known before anything is executed, so an oversized chunk costs no time.
-        int count = _claimed.Transactions;
-        long data = _claimed.Data;
-        for (int i = 0; i < transactions.Length; i++)
-        {
-            int place = _execution.Transactions.Count + i;
-            ImmutableArray<Transaction> deposits = _execution.Context.Deposits;
-            Transaction transaction = transactions[i];
-            if (place < deposits.Length)
-            {
-                if (transaction.Hash != deposits[place].Hash)
-                {
-                    return new VerificationResult.FailedTransaction(place, transaction.Hash, $"deposit {deposits[place].Hash} expected");
-                }
-
-                continue;
-            }
-
-            if (transaction.Type == TransactionType.Deposit)
-            {
-                return new VerificationResult.FailedTransaction(place, transaction.Hash, "deposit not expected");
-            }
-
-            count++;
-            data += _packed?.Add(transaction) ?? transaction.Raw.Length;
-        }
-
-        int known = _execution.Transactions.Count + transactions.Length;
-        if (known < _execution.Context.Deposits.Length)
-        {
-            return new VerificationResult.FailedTransaction(known, default, $"deposit {_execution.Context.Deposits[known].Hash} expected");
-        }
-
-        _claimed = new ChunkLimits(0, count, data);
-        return count > _limits.Transactions ? new VerificationResult.LimitsExceeded(ChunkLimitKind.Transactions, (ulong)count, (ulong)_limits.Transactions)
-            : data > _limits.Data ? new VerificationResult.LimitsExceeded(ChunkLimitKind.Data, (ulong)data, (ulong)_limits.Data)
-            : header.GasUsed > header.GasLimit ? new VerificationResult.LimitsExceeded(ChunkLimitKind.Gas, header.GasUsed, header.GasLimit)
-            : null;
-    }
-
-    private VerificationResult.StateMismatch? CheckTransactionsRoot(ImmutableArray<Transaction> transactions, BlockHeader header) =>
-        Compare(HeaderField.TransactionsRoot, RootWith(transactions), header.TransactionsRoot);
-
-    private Hash256 RootWith(ImmutableArray<Transaction> transactions)
-    {
-        foreach (Transaction transaction in transactions)
-        {
-            _transactionTrie.Append(transaction);
-        }
-
-        return _transactionTrie.Root();
-    }
+        ChunkClaims.Compare(HeaderField.GasUsed, own.GasUsed, claimed.GasUsed)
+        ?? ChunkClaims.Compare(HeaderField.ReceiptsRoot, own.ReceiptsRoot, claimed.ReceiptsRoot)
+        ?? ChunkClaims.Compare(HeaderField.LogsBloom, own.LogsBloom, claimed.LogsBloom)
+        ?? ChunkClaims.Compare(HeaderField.StateRoot, own.StateRoot, claimed.StateRoot);
 
     private VerificationResult? Execute(ImmutableArray<Transaction> transactions, DateTimeOffset deadline, CancellationToken cancellationToken)
     {

@@ -9,8 +9,7 @@ namespace Cloud.Migrations.Steps;
 
 /// <summary>Formats 1 to 5 keep a state in LMDB, with all branches of its trie.</summary>
 /// <remarks>The old file goes only if the new ones give its root. Claims and provers have states too.</remarks>
-internal sealed class StateStep()
-    : LeaveLmdbStep(ReplicaFolder.StateOf(ReplicaFolder.Name), ReplicaFolder.FollowerName, "claim", "state")
+internal sealed class StateStep() : LeaveLmdbStep(ReplicaFolder.StateOf(ReplicaFolder.Name), "claim", "state")
 {
     // A block's record has its root, its hash and the number of changed accounts, and then the changed keys.
     private const int KeysAt = (2 * Hash256.Length) + sizeof(int);

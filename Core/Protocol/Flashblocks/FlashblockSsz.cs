@@ -7,7 +7,7 @@ using static Cloud.Ethereum.Ssz.SszValue;
 
 namespace Cloud.Protocol.Flashblocks;
 
-/// <summary>The SSZ form of frames, and the hash that links them (docs/build/status-api.md).</summary>
+/// <summary>The SSZ form of frames, and the hash that links them (docs/reference/status-api.md).</summary>
 public static class FlashblockSsz
 {
     // The limits of Ethereum's execution payload. The hash depends on them.

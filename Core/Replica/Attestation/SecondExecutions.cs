@@ -95,6 +95,7 @@ internal sealed class SecondExecutions(
             return false;
         }
 
+        block.Second = check.Verdict == ChunkVerdict.Valid ? null : block.Second;
         verdicts.Decide(chunkHash, check);
         if (tree.Find(block.Hash) is null)
         {

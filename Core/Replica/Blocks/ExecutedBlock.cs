@@ -40,7 +40,7 @@ public sealed class ExecutedBlock
     /// <summary>What the chunks of its slot use up to this one.</summary>
     public ChunkLimits UsedInSlot { get; init; }
 
-    /// <summary>What checks the builder's result; null if the verifier gave the block.</summary>
+    /// <summary>Checks the builder's result; null once that has agreed, or if the verifier gave it.</summary>
     internal SecondExecution? Second { get; set; }
 
     /// <summary>See <see cref="HeldBytes"/>. Read in turns only.</summary>

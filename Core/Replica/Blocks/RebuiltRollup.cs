@@ -71,6 +71,22 @@ public static class RebuiltRollup
             time);
     }
 
+    /// <summary>Makes a node's follower, which shares the replica's state and resumes at its bookmark.</summary>
+    internal static Follower Follow(
+        RollupDeployment deployment,
+        StoredWatcher watcher,
+        IBlobSource blobs,
+        IVerifiedChain replica,
+        SenderCache senders,
+        TimeProvider time) => new(
+            watcher,
+            new SharedState(replica, new FollowerBookmarks(watcher)),
+            ReaderOf(deployment.Genesis, watcher, blobs),
+            RulesOf(deployment.Genesis, watcher.Client),
+            new ChunkVerifier(senders, time, 1),
+            OptionsOf(deployment),
+            time);
+
     /// <summary>Makes a follower from block 0 that takes L1's events from a watcher's disk.</summary>
     /// <param name="deployment">The rollup.</param>
     /// <param name="watcher">Has the events since the deployment, or is reading them.</param>
@@ -112,14 +128,11 @@ public static class RebuiltRollup
     /// <summary>The settings of a node's watcher. After a snapshot, it reads L1 only from there on.</summary>
     /// <param name="deployment">The rollup.</param>
     /// <param name="replica">The replica's chain.</param>
-    /// <param name="followed">The follower's state.</param>
     /// <returns>The settings.</returns>
-    public static WatcherOptions WatcherOptionsOf(
-        RollupDeployment deployment, DiskChainStorage replica, WorldState followed)
+    public static WatcherOptions WatcherOptionsOf(RollupDeployment deployment, DiskChainStorage replica)
     {
         ArgumentNullException.ThrowIfNull(replica);
-        ulong first = Math.Min(FollowerOrigin.FirstL1BlockOf(replica.World), FollowerOrigin.FirstL1BlockOf(followed));
-        return WatcherOptionsOf(deployment) with { FirstBlock = first };
+        return WatcherOptionsOf(deployment) with { FirstBlock = FollowerOrigin.FirstL1BlockOf(replica.World) };
     }
 
     /// <summary>Opens a follower's state; a new one begins with block 0.</summary>

@@ -6,9 +6,6 @@ public static class ReplicaFolder
     /// <summary>The replica's folder in a data folder.</summary>
     public const string Name = "replica";
 
-    /// <summary>The folder of the state that the prover derives from L1, in a data folder.</summary>
-    public const string FollowerName = "follower";
-
     /// <summary>The folder of the gateway's address index, in the replica's.</summary>
     internal const string AddressesName = "addresses";
 

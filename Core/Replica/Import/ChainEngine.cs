@@ -376,9 +376,11 @@ internal sealed class ChainEngine
                     _fetches.Begin(fetch.Number, fetch.Header, now, isFed ? IsUnderWay : null);
                     break;
                 case ChainEffect.Settled settled:
+                    DoubtUnverified(settled.Chunks);
                     _settled.Settle(settled.Chunks, now);
                     break;
                 case ChainEffect.Parked parked:
+                    DoubtUnverified(parked.Chunks);
                     _tree.QueueThrough(parked.Chunks[^1].Block);
                     break;
                 case ChainEffect.RebuildNeeded rebuild:
@@ -663,6 +665,17 @@ internal sealed class ChainEngine
 
         // What builds on the block waits until its own deadline, because the block may yet come under a true header.
         _verdicts.Decide(work.Header.Hash, check);
+    }
+
+    /// <summary>The prover trusts what is stored, so a repair must execute such a block without the builder.</summary>
+    private void DoubtUnverified(IEnumerable<ChainChunk> stored)
+    {
+        if (stored.FirstOrDefault(chunk => _tree.Find(chunk.Block.Hash)?.Second?.HasFailed == true) is { } failed)
+        {
+            _diverged.TrySetResult(new Contradiction(
+                $"The committee has block {failed.Block.Number}, {failed.Block.Hash}, whose second execution failed.",
+                IsDivergence: true));
+        }
     }
 
     /// <summary>Runs heavy work beside the turns; while a journal is replayed, at once.</summary>

@@ -72,8 +72,7 @@ public sealed record FolderCheck(string Store, string Found, string? Remedy)
         {
             "grains" => StorageRemedy.Restore,
             "status" => StorageRemedy.Salvage,
-            ReplicaFolder.Name or ReplicaFolder.FollowerName or "publications" or "watcher" or "claim" =>
-                StorageRemedy.Rebuild,
+            ReplicaFolder.Name or "publications" or "watcher" or "claim" => StorageRemedy.Rebuild,
             var other => $"Restore the folder {other} from a copy, or move it out of the data folder.",
         };
 

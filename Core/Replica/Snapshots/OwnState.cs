@@ -9,7 +9,7 @@ using Cloud.Storage.Rocks;
 
 namespace Cloud.Replica.Snapshots;
 
-/// <summary>Creates a node's missing folders from the history in those that it has, or has set aside.</summary>
+/// <summary>Creates a node's replica from the history in one that it has set aside.</summary>
 /// <remarks>
 /// After a prune or a revocation all nodes rebuild at once, and from block 0 that could outlast the close delay. The
 /// oldest state is taken, so that the node can go back to it again, and its prover can check the later proofs. The
@@ -21,8 +21,6 @@ namespace Cloud.Replica.Snapshots;
 /// <param name="skipped">Told why a folder is of no use.</param>
 internal sealed class OwnState(string dataFolder, StoredWatcher? watcher, ProvenCheckpoints l1, Action<string> skipped)
 {
-    private readonly StartFolders _folders = StartFolders.OfNode(dataFolder);
-
     /// <summary>For an archive: gives the checkpoint to go back to from a proven one. Null for others.</summary>
     internal Func<ulong, Task<ulong>>? ArchiveUpTo { get; init; }
 
@@ -31,37 +29,30 @@ internal sealed class OwnState(string dataFolder, StoredWatcher? watcher, Proven
 
     private bool IsArchive => ArchiveUpTo is not null;
 
-    private bool CopiesArchive => IsArchive && !Directory.Exists(_folders.Replica);
-
     /// <summary>Does it, unless the chain is so short that the history still begins with block 0.</summary>
     /// <param name="setAside">Former folders of the replica, newest first.</param>
     /// <param name="token">Ends the work.</param>
-    /// <returns>The number of the checkpoint that the new folders begin with; null if none were created.</returns>
-    /// <exception cref="StorageException">The new folders cannot be written.</exception>
+    /// <returns>The number of the checkpoint that the new folder begins with; null if none was created.</returns>
+    /// <exception cref="StorageException">The new folder cannot be written.</exception>
     internal async Task<ulong?> TryInstallAsync(IEnumerable<string> setAside, CancellationToken token)
     {
-        foreach (string replica in setAside.Prepend(_folders.Replica!))
+        foreach (string replica in setAside)
         {
-            // The follower has no blocks, and its state may have survived what has damaged the replica's. But it
-            // lacks an archive's old states.
-            string own = ReplicaFolder.StateOf(replica);
-            foreach (string state in CopiesArchive ? [own] : (string[])[own, _folders.Follower])
+            string state = ReplicaFolder.StateOf(replica);
+            try
             {
-                try
+                if (await TryInstallAsync(state, ReplicaFolder.BlocksOf(replica), token).ConfigureAwait(false)
+                    is { } start)
                 {
-                    if (await TryInstallAsync(state, ReplicaFolder.BlocksOf(replica), token).ConfigureAwait(false)
-                        is { } start)
-                    {
-                        return start.Posted.Number;
-                    }
+                    return start.Posted.Number;
                 }
-                catch (Exception failure) when (failure is InvalidDataException or StateCorruptException
-                    or StorageException { Fault: StorageFault.CorruptFile or StorageFault.VersionMismatch })
-                {
-                    string cause = failure is StorageException damage ? $"{damage.File}: {damage.Rule}"
-                        : (failure as StateCorruptException)?.Rule ?? $"{failure.Message}.";
-                    skipped($"The state in {state} cannot be used. {cause}");
-                }
+            }
+            catch (Exception failure) when (failure is InvalidDataException or StateCorruptException
+                or StorageException { Fault: StorageFault.CorruptFile or StorageFault.VersionMismatch })
+            {
+                string cause = failure is StorageException damage ? $"{damage.File}: {damage.Rule}"
+                    : (failure as StateCorruptException)?.Rule ?? $"{failure.Message}.";
+                skipped($"The state in {state} cannot be used. {cause}");
             }
         }
 
@@ -76,7 +67,7 @@ internal sealed class OwnState(string dataFolder, StoredWatcher? watcher, Proven
         }
 
         using WorldState world = WorldState.Open(state, new WorldStateOptions { IsReadOnly = true });
-        if (CopiesArchive)
+        if (IsArchive)
         {
             // The state root covers one block's records, and the copy would keep the damage of all others.
             _ = world.CheckRecords();
@@ -95,8 +86,8 @@ internal sealed class OwnState(string dataFolder, StoredWatcher? watcher, Proven
                 IAsyncEnumerable<byte[]> parts = world.Export(start.LastBlock, SnapshotWriter.UsualPartLength)
                     .ToAsyncEnumerable()
                     .Select(part => token.IsCancellationRequested ? throw new OperationCanceledException(token) : part);
-                StartFolders folders = _folders with { Archive = CopiesArchive ? state : null };
-                await folders.CreateAsync(start.Posted, start.Header, last, parts).ConfigureAwait(false);
+                StartFolder folder = StartFolder.OfNode(dataFolder) with { Archive = IsArchive ? state : null };
+                await folder.CreateAsync(start.Posted, start.Header, last, parts).ConfigureAwait(false);
                 return start;
             }
         }

@@ -8,7 +8,7 @@ using Cloud.Settlement.Proving;
 
 namespace Cloud.Replica.Snapshots;
 
-/// <summary>Creates a node's folders from the newest snapshot that L1 vouches for.</summary>
+/// <summary>Creates a node's replica, or a state alone, from a snapshot that L1 vouches for.</summary>
 /// <remarks>
 /// L1's proof names a checkpoint, the checkpoint a block, and the block a state root, which the rebuilt trie must have.
 /// </remarks>
@@ -26,21 +26,22 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
     /// <summary>The newest checkpoint whose snapshot may be used. A chain can end below its proven tip.</summary>
     public ulong LastCheckpoint { get; init; } = ulong.MaxValue;
 
-    /// <summary>Creates those of a node's folders for the replica and the prover that do not exist.</summary>
+    /// <summary>Whether the node has a prover, which may need an older snapshot than the newest.</summary>
+    public bool Proves { get; init; } = true;
+
+    /// <summary>Creates the folder of a node's replica, which does not exist.</summary>
     /// <param name="dataFolder">The data folder.</param>
     /// <param name="cancellationToken">Ends the work.</param>
-    /// <returns>The newest snapshot that was used. The prover may begin with an older one.</returns>
+    /// <returns>The snapshot that was used. A prover gets the newest recent one whose proof needs no check.</returns>
     /// <exception cref="SnapshotException">The store has no usable snapshot, or a disk or L1 fails.</exception>
     public async Task<SnapshotManifest> InstallNodeAsync(
         string dataFolder, CancellationToken cancellationToken = default)
     {
-        StartFolders folders = StartFolders.OfNode(dataFolder);
-        SnapshotManifest? older = deployment.Contract.HasVetoes && !Directory.Exists(folders.Follower)
-            ? await TryInstallOlderAsync(folders with { Replica = null }, cancellationToken).ConfigureAwait(false)
+        StartFolder folder = StartFolder.OfNode(dataFolder);
+        SnapshotManifest? older = Proves && deployment.Contract.HasVetoes
+            ? await TryInstallOlderAsync(folder, cancellationToken).ConfigureAwait(false)
             : null;
-        return older is not null && Directory.Exists(folders.Replica)
-            ? older
-            : await InstallAsync(folders, cancellationToken).ConfigureAwait(false);
+        return older ?? await InstallAsync(folder, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Creates a follower's state folder.</summary>
@@ -49,11 +50,11 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
     /// <returns>The snapshot that was used.</returns>
     /// <exception cref="SnapshotException">The store has no usable snapshot, or a disk or L1 fails.</exception>
     public Task<SnapshotManifest> InstallStateAsync(string folder, CancellationToken cancellationToken = default) =>
-        InstallAsync(new StartFolders(folder, null), cancellationToken);
+        InstallAsync(new StartFolder(folder, false), cancellationToken);
 
     /// <summary>A prover cannot check the proof of its snapshot, and would wait out that proof's period.</summary>
     /// <returns>Null if the newest snapshot is as good as any.</returns>
-    private async Task<SnapshotManifest?> TryInstallOlderAsync(StartFolders follower, CancellationToken token)
+    private async Task<SnapshotManifest?> TryInstallOlderAsync(StartFolder folder, CancellationToken token)
     {
         ImmutableArray<SnapshotManifest> snapshots = await store.ListAsync(token).ConfigureAwait(false);
         try
@@ -61,13 +62,13 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
             if (snapshots.Length > 1 && await FindNewestToTrustAsync(snapshots, token).ConfigureAwait(false) is { } one
                 && one != snapshots[0])
             {
-                await InstallAsync(one, follower, token).ConfigureAwait(false);
+                await InstallAsync(one, folder, token).ConfigureAwait(false);
                 return one;
             }
         }
         catch (Exception failure) when (failure is InvalidDataException or IOException or UnauthorizedAccessException)
         {
-            Skipped?.Invoke($"The prover cannot begin with an older snapshot: {failure.Message}");
+            Skipped?.Invoke($"The node cannot begin with an older snapshot: {failure.Message}");
         }
 
         return null;
@@ -94,14 +95,14 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
             ?? throw new IOException("L1 lacks a block.");
     }
 
-    private async Task<SnapshotManifest> InstallAsync(StartFolders folders, CancellationToken token)
+    private async Task<SnapshotManifest> InstallAsync(StartFolder folder, CancellationToken token)
     {
         ImmutableArray<SnapshotManifest> snapshots = await store.ListAsync(token).ConfigureAwait(false);
         for (int i = 0; i < snapshots.Length; i++)
         {
             try
             {
-                await InstallAsync(snapshots[i], folders, token).ConfigureAwait(false);
+                await InstallAsync(snapshots[i], folder, token).ConfigureAwait(false);
                 return snapshots[i];
             }
             catch (InvalidDataException bad)
@@ -130,7 +131,7 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
             "Name the rollup's archive, or the store of cloud snapshot create, or go on without a snapshot.");
     }
 
-    private async Task InstallAsync(SnapshotManifest manifest, StartFolders folders, CancellationToken token)
+    private async Task InstallAsync(SnapshotManifest manifest, StartFolder folder, CancellationToken token)
     {
         if (!manifest.Rollup.Equals(deployment.Genesis.Rollup.ToString(), StringComparison.OrdinalIgnoreCase))
         {
@@ -150,11 +151,11 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
         IAsyncEnumerable<byte[]> parts = AsyncEnumerable.Range(1, manifest.Parts.Length - 1)
             .Select(async (int part, CancellationToken _) =>
                 await store.ReadPartAsync(manifest, part, token).ConfigureAwait(false));
-        if (deployment.Contract.HasVetoes && folders.Replica is not null)
+        if (deployment.Contract.HasVetoes && folder.IsReplica)
         {
-            folders = folders with { Finalized = new BlockId(0, GenesisWorld.HashOf(deployment.Genesis)) };
+            folder = folder with { Finalized = new BlockId(0, GenesisWorld.HashOf(deployment.Genesis)) };
         }
 
-        await folders.CreateAsync(proven.Posted, proven.Header, blocks, parts).ConfigureAwait(false);
+        await folder.CreateAsync(proven.Posted, proven.Header, blocks, parts).ConfigureAwait(false);
     }
 }

@@ -29,6 +29,9 @@ internal sealed class SecondExecution(
     /// <summary>What the builder has made of the part that is running. Read in the lane.</summary>
     internal (StateChanges, IStateLayer)? Built => _running!.Built;
 
+    /// <summary>Whether a part has not given the builder's result.</summary>
+    internal bool HasFailed => _failure is not null;
+
     /// <summary>Adds a part. <see cref="Run"/> starts it.</summary>
     /// <param name="added">The transactions after those of the parts before.</param>
     /// <param name="header">What the builder got for the block as if it ended here.</param>

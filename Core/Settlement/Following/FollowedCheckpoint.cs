@@ -11,7 +11,7 @@ namespace Cloud.Settlement.Following;
 /// <param name="Header">Its header; null for genesis.</param>
 /// <param name="LastBlock">Header of its last block.</param>
 /// <param name="BlockHash">That block's hash.</param>
-/// <param name="State">The state after it; null where it was flattened before this run.</param>
+/// <param name="State">The state after it; null where it was flattened before this run, or the replica has it.</param>
 public sealed record FollowedCheckpoint(PostedCheckpoint Posted, CheckpointHeader? Header, BlockHeader LastBlock, Hash256 BlockHash, StateLayer? State)
 {
     /// <summary>The inbox's running hash after it.</summary>
@@ -25,8 +25,4 @@ public sealed record FollowedCheckpoint(PostedCheckpoint Posted, CheckpointHeade
 
     /// <inheritdoc cref="CheckpointReading.Readable.MendedIn"/>
     internal ulong? MendedIn { get; init; }
-
-    /// <summary>Gives it the state on disk, if that is its own.</summary>
-    internal FollowedCheckpoint On(WorldState world) =>
-        this with { State = world.FlattenedHash == BlockHash ? world.Flattened : null };
 }

@@ -1,24 +1,19 @@
 using System.Collections.Immutable;
-using Cloud.Ethereum.Blocks;
-using Cloud.Ethereum.Primitives;
-using Cloud.Ethereum.Transactions;
+using System.Diagnostics.CodeAnalysis;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
 using Cloud.Execution.Verification;
-using Cloud.L1.Blobs;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Work;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Messages;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Following;
 
-/// <summary>Rebuilds the L2 chain from genesis with nothing but L1 and blobs, and executes all of it. Not safe for several threads.</summary>
+/// <summary>Rebuilds the L2 chain from genesis with nothing but L1 and blobs, and has all of it executed. Not safe for several threads.</summary>
 /// <remarks>
 /// Attestations are verified before the data is used; nothing that somebody posts stops it: a checkpoint that is not good is named and left out, with all that stand on it, until the contract
 /// removes them. After a restart what is settled is not executed again. With a <see cref="StoredWatcher"/> its data
@@ -26,24 +21,23 @@ namespace Cloud.Settlement.Following;
 /// </remarks>
 public sealed class Follower
 {
-    private readonly IWatchSteps _watcher;
-    private readonly FollowerBookmarks? _bookmarks;
+    private readonly Func<L1BlockRef?, IWatchSteps> _openWatcher;
     private readonly CheckpointReader _reader;
-    private readonly WorldState _world;
-    private readonly FollowerDisk _disk;
+    private readonly FollowerState _state;
     private readonly IBlockRules _rules;
     private readonly ChunkVerifier _verifier;
     private readonly FollowerOptions _options;
     private readonly TimeProvider _time;
-    private readonly List<FollowedCheckpoint> _chain = [];
+    private readonly List<FollowedCheckpoint> _chain;
     private readonly List<(PostedCheckpoint Posted, PostedCheckpoint Parent, RollupState State)> _queue = [];
 
     // An unreadable checkpoint and those above it, which a mend puts back into the queue.
     private readonly List<(PostedCheckpoint Posted, PostedCheckpoint Parent, RollupState State)> _passed = [];
-    private readonly KnownBlocks _hashes = new();
 
     // Proofs whose L1 block is not firm yet.
     private readonly List<(ulong Block, ulong To)> _proofs = [];
+
+    private IWatchSteps _watcher;
 
     // The checkpoint on disk, until its event has passed: the events before it in its L1 block are applied already.
     private PostedCheckpoint? _resumesAfter;
@@ -52,10 +46,10 @@ public sealed class Follower
     private ulong _provenForGood;
     private ulong _origin;
     private L1BlockRef? _final;
-
-    // Whether the tip has been at or above the settled block since the start.
-    private bool _hasReachedDisk;
     private (ulong Block, ulong Number) _finalTold;
+
+    // While it waits for the replica: that one's block, and the timestamp from which it has stood there.
+    private (ulong Block, long Since)? _lagging;
 
     /// <summary>Makes a follower. The world state must hold at least the genesis state.</summary>
     /// <param name="watcher">L1; used by nobody else.</param>
@@ -67,7 +61,7 @@ public sealed class Follower
     /// <param name="time">The clock.</param>
     public Follower(
         RollupWatcher watcher, CheckpointReader reader, WorldState world, IBlockRules rules, ChunkVerifier verifier, FollowerOptions options, TimeProvider time)
-        : this(watcher, null, reader, world, rules, verifier, options, time)
+        : this(_ => watcher, new FollowerDisk(world, options, null), reader, rules, verifier, options, time)
     {
     }
 
@@ -87,41 +81,35 @@ public sealed class Follower
         ChunkVerifier verifier,
         FollowerOptions options,
         TimeProvider time)
-        : this(new WatchReader(watcher, null), new(watcher), reader, world, rules, verifier, options, time)
+        : this(watcher, new FollowerDisk(world, options, new(watcher)), reader, rules, verifier, options, time)
     {
-        if ((_bookmarks!.Find(world) ?? _bookmarks.FindOrigin(world)) is { } bookmark)
-        {
-            _watcher = new WatchReader(watcher, bookmark.After);
-            _chain.Clear();
-            _chain.AddRange(bookmark.Chain);
-            _hashes.Reset(Tip.LastBlock.Number, bookmark.Hashes);
-            (_resumesAfter, _provenForGood) = (Tip.Posted, _chain[0].Posted.Number);
-        }
+    }
+
+    /// <summary>Makes a follower that resumes at a bookmark in the watcher.</summary>
+    internal Follower(
+        StoredWatcher watcher,
+        FollowerState state,
+        CheckpointReader reader,
+        IBlockRules rules,
+        ChunkVerifier verifier,
+        FollowerOptions options,
+        TimeProvider time)
+        : this(after => new WatchReader(watcher, after), state, reader, rules, verifier, options, time)
+    {
     }
 
     private Follower(
-        IWatchSteps watcher,
-        FollowerBookmarks? bookmarks,
+        Func<L1BlockRef?, IWatchSteps> openWatcher,
+        FollowerState state,
         CheckpointReader reader,
-        WorldState world,
         IBlockRules rules,
         ChunkVerifier verifier,
         FollowerOptions options,
         TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(watcher);
-        ArgumentNullException.ThrowIfNull(world);
-        ArgumentNullException.ThrowIfNull(options);
-        _watcher = watcher;
-        _bookmarks = bookmarks;
-        _reader = reader;
-        _world = world;
-        _disk = new FollowerDisk(world, _chain, _hashes, bookmarks);
-        _rules = rules;
-        _verifier = verifier;
-        _options = options;
-        _time = time;
-        StartOver();
+        (_openWatcher, _state, _chain, _reader) = (openWatcher, state, state.Chain, reader);
+        (_rules, _verifier, _options, _time) = (rules, verifier, options, time);
+        Resume();
     }
 
     /// <summary>Raised for each chunk that was executed, in order. Its checkpoint can still be rolled back.</summary>
@@ -140,7 +128,7 @@ public sealed class Follower
     internal ulong Origin => _origin;
 
     /// <summary>False below the state on disk, where checkpoints are only compared with it and not executed.</summary>
-    internal bool IsTipExecuted => _world.IsNew || Tip.LastBlock.Number >= _world.Flattened.BlockNumber;
+    internal bool IsTipExecuted => _state.IsTipExecuted;
 
     /// <summary>L1 as it was seen last; null while history is read.</summary>
     public WatcherView? View => IsRevoked ? null : _watcher.View;
@@ -160,14 +148,11 @@ public sealed class Follower
     public FollowerProgress Progress => new(
         _watcher.Position?.Number ?? 0, _watcher.Behind, Tip.Posted.Number, _queue.Count, Tip.LastBlock.Number, Tip.LastBlock.StateRoot, _chunks, _transactions);
 
-    /// <summary>Whether the state on disk is known to be of the followed chain.</summary>
-    private bool HasPassedSettled => _hasReachedDisk || Tip.LastBlock.Number >= _world.Settled.BlockNumber;
-
     /// <summary>Whether to read no further in L1's history for now, which would queue each checkpoint of it.</summary>
     /// <remarks>
     /// No later event removes a proven checkpoint. A node's own follower reads on: its keeper needs the newest view.
     /// </remarks>
-    private bool HasBacklog => _bookmarks is null && View is null && _queue.Count > _options.MaxPerStep
+    private bool HasBacklog => _state.Bookmarks is null && View is null && _queue.Count > _options.MaxPerStep
         && _queue[_options.MaxPerStep - 1].Posted.Number <= _queue[^1].State.Proven.Number;
 
     /// <summary>Makes a follower of a watcher's final blocks, beside the one whose place the watcher stores.</summary>
@@ -189,7 +174,8 @@ public sealed class Follower
         TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(watcher);
-        return new Follower(new HistoryReader(watcher), null, reader, world, rules, verifier, options, time);
+        FollowerDisk disk = new(world, options, null);
+        return new Follower(_ => new HistoryReader(watcher), disk, reader, rules, verifier, options, time);
     }
 
     /// <summary>Reads what is new on L1 and follows some checkpoints.</summary>
@@ -198,7 +184,7 @@ public sealed class Follower
     public async Task<ImmutableArray<FollowerEvent>> StepAsync(CancellationToken cancellationToken = default)
     {
         List<FollowerEvent> events = [];
-        _hasReachedDisk = HasPassedSettled;
+        _state.BeginStep();
         if (!IsRevoked && !HasBacklog
             && await _watcher.PollAsync(cancellationToken).OrNullAsync().ConfigureAwait(false) is { } steps)
         {
@@ -206,6 +192,12 @@ public sealed class Follower
             {
                 Take(step, events);
             }
+        }
+
+        if (IsRevoked && _state.TryForgetBookmark())
+        {
+            Resume();
+            return [new FollowerEvent.RolledBack(Tip.Posted.Number)];
         }
 
         if (IsRevoked)
@@ -228,6 +220,11 @@ public sealed class Follower
         {
             (PostedCheckpoint posted, PostedCheckpoint parent, RollupState state) = _queue[0];
             bool isNext = Tip.Posted.Number + 1 == posted.Number;
+            if (isNext && WaitsForReplica(posted, events))
+            {
+                break;
+            }
+
             FollowerEvent found = !isNext
                 ? await SkipAsync(posted, parent, state, cancellationToken).ConfigureAwait(false)
 
@@ -257,8 +254,7 @@ public sealed class Follower
             _queue.RemoveAt(0);
             if (found is FollowerEvent.Followed followed)
             {
-                _chain.Add(followed.Checkpoint);
-                _disk.Spill(_options.Flatten ? _options.MaxGasInMemory : ulong.MaxValue);
+                _state.Add(followed.Checkpoint);
             }
         }
 
@@ -271,17 +267,21 @@ public sealed class Follower
         return [.. events];
     }
 
+    /// <summary>The state after a followed checkpoint; null if it is not at hand.</summary>
+    internal StateLayer? StateAfter(FollowedCheckpoint checkpoint) =>
+        checkpoint.State ?? _state.FindState(checkpoint.LastBlock.Number, checkpoint.BlockHash);
+
     /// <summary>Finds a followed checkpoint of any age; null below the snapshot that the state began with.</summary>
     internal PostedCheckpoint? FindFollowed(ulong number) =>
         number > Tip.Posted.Number ? null
         : number >= _chain[0].Posted.Number ? _chain[(int)(number - _chain[0].Posted.Number)].Posted
         : number < _origin ? null
         : number == 0 ? _watcher.Genesis
-        : _bookmarks?.FindCheckpoint(number);
+        : _state.Bookmarks?.FindCheckpoint(number);
 
     /// <summary>A checkpoint itself, or the last one of its batch; null if the stored events lack that.</summary>
     internal PostedCheckpoint? FindEntryOf(PostedCheckpoint? posted) =>
-        posted is { Record.IsInsideBatch: true } ? FindEntryOf(_bookmarks?.FindCheckpoint(posted.Number + 1)) : posted;
+        posted is { Record.IsInsideBatch: true } ? FindEntryOf(_state.Bookmarks?.FindCheckpoint(posted.Number + 1)) : posted;
 
     /// <summary>Whether a new state could begin. L1 and a store that began late lack the oldest blobs.</summary>
     internal async Task<bool> HasOldestBlobsAsync(CancellationToken token) => Tip.Posted.Number == 0
@@ -296,7 +296,7 @@ public sealed class Follower
     {
         FollowedCheckpoint followed = _chain[(int)(number - _chain[0].Posted.Number)];
         Committee committee = View?.State.Committees.GetValueOrDefault(epoch)
-            ?? _bookmarks?.FindStateOf(followed.Posted)?.Committees.GetValueOrDefault(epoch)
+            ?? _state.Bookmarks?.FindStateOf(followed.Posted)?.Committees.GetValueOrDefault(epoch)
             ?? throw new IOException($"The committee of epoch {epoch} is not known.");
         return (committee, followed.Attestations
             ?? await _reader.ReadProvenAsync(followed.Posted, cancellationToken).ConfigureAwait(false) switch
@@ -307,19 +307,30 @@ public sealed class Follower
             });
     }
 
-    private static FollowerEvent.Diverged LocalFault(PostedCheckpoint posted, ChunkData chunk, string reason) =>
-        new(posted.Number, (int)chunk.Header.Index, reason) { Cause = HaltCause.LocalFault };
-
-    /// <summary>Undoes what L1 has removed, and what an earlier run has written above its settled block.</summary>
     private bool Rewind(CancellationToken cancellationToken)
     {
-        if (HasPassedSettled && _disk.CanRewindToTip)
+        _state.Rewind(cancellationToken);
+        return true;
+    }
+
+    /// <summary>A replica that catches up is no halt, but one that stands leaves later proofs unchecked.</summary>
+    private bool WaitsForReplica(PostedCheckpoint next, List<FollowerEvent> events)
+    {
+        if (_state.LagsAt is not { } block)
         {
-            _disk.RewindToTip(cancellationToken);
+            _lagging = null;
+            return false;
         }
-        else
+
+        if (_lagging?.Block != block)
         {
-            _world.Rewind(_world.Settled.BlockNumber, _world.Settled.BlockHash, cancellationToken);
+            (_lagging, Halt) = ((block, _time.GetTimestamp()), null);
+        }
+
+        if (_time.GetElapsedTime(_lagging!.Value.Since) >= CheckpointWait.Timeout)
+        {
+            events.Add(_state.LacksParentOf(next.Number));
+            Halt = FollowerHalt.Of(next, events[^1]);
         }
 
         return true;
@@ -484,162 +495,54 @@ public sealed class Follower
             _chain.RemoveRange(0, keep);
         }
 
-        _hashes.KeepFor(_chain[0].LastBlock.Number);
+        _state.Hashes.KeepFor(_chain[0].LastBlock.Number);
         int firm = _chain.FindLastIndex(final - Math.Max(keep, 0), followed => followed.Posted.Number <= _provenForGood
             || followed.LastBlock.Number + _options.MaxUnprovenBlocks <= checkpoint.LastBlock.Number);
-        if (_options.Flatten && firm >= 0)
+        if (firm >= 0)
         {
-            _disk.Settle(firm);
+            _state.Settle(firm);
         }
     }
 
     private FollowerEvent Execute(
-        PostedCheckpoint posted, CheckpointReading.Readable read, RollupState state, CancellationToken cancellationToken)
+        PostedCheckpoint posted, CheckpointReading.Readable read, RollupState state, CancellationToken token) =>
+        new CheckpointExecution(_state, _rules, _verifier, _options, _time).Run(posted, read, state, Count, token);
+
+    private void Count(VerifiedChunk chunk)
     {
-        CheckpointData data = read.Data;
-        if (data.Header.Parent != Tip.Posted.Record.PayloadHash || data.Header.FirstBlock != Tip.LastBlock.Number + 1)
-        {
-            return new FollowerEvent.Diverged(posted.Number, 0, $"it must build on block {Tip.LastBlock.Number}, and begins with block {data.Header.FirstBlock}");
-        }
-
-        // Inside a batch the contract applies forced inclusion to a count that it cannot compare with the header.
-        if (state.Inbox.CountAt(data.Header.InHash) is { } consumed && consumed != posted.Record.DepositCount)
-        {
-            return new FollowerEvent.Diverged(
-                posted.Number, 0, $"it consumes {consumed} messages, and L1 was told {posted.Record.DepositCount}");
-        }
-
-        if (data.Chunks.Length > _options.MaxChunks)
-        {
-            return new FollowerEvent.Diverged(posted.Number, _options.MaxChunks, $"it has {data.Chunks.Length} chunks, and a slot may have {_options.MaxChunks}");
-        }
-
-        BlockHeader parent = Tip.LastBlock;
-        Hash256 parentHash = Tip.BlockHash;
-        StateLayer? layer = Tip.State;
-        ChunkLimits used = default;
-        foreach (ChunkData chunk in data.Chunks)
-        {
-            BlockHeader block = chunk.Header.Block;
-            if (block.Number <= _world.Flattened.BlockNumber && !_world.IsNew)
-            {
-                if (_hasReachedDisk)
-                {
-                    const string Pruned = "the state on disk is of checkpoints that L1 has dropped";
-                    return new FollowerEvent.Diverged(posted.Number, 0, Pruned) { Cause = HaltCause.Obstructed };
-                }
-
-                // On disk since an earlier run. Which chain that was is seen at the flattened block, whose hash
-                // vouches for the blocks below only if each names the one before.
-                if (block.ParentHash != parentHash)
-                {
-                    return new FollowerEvent.Diverged(posted.Number, (int)chunk.Header.Index, "it has another parent");
-                }
-
-                parentHash = block.ComputeHash();
-                if (block.Number == _world.Flattened.BlockNumber && parentHash != _world.FlattenedHash)
-                {
-                    string found = $"block {block.Number} on disk is {_world.FlattenedHash}";
-                    return LocalFault(posted, chunk, $"{found}; the folder belongs to another chain");
-                }
-
-                layer = block.Number == _world.Flattened.BlockNumber ? _world.Flattened : null;
-                parent = block;
-                _hashes.Add(block.Number, parentHash);
-                continue;
-            }
-
-            if (layer is null)
-            {
-                return LocalFault(posted, chunk, "the state on disk is in the middle of a checkpoint");
-            }
-
-            (VerifiedChunk? verified, string? reason, bool isTimedOut) =
-                Verify(chunk, parent, parentHash, layer, used, state, cancellationToken);
-            if (verified is null)
-            {
-                return layer.StateRoot != parent.StateRoot
-                    ? LocalFault(posted, chunk, $"the state on disk is not that of block {parent.Number}")
-                    : state.Inbox.Count < posted.Record.DepositCount
-                    ? LocalFault(posted, chunk, "L1's endpoint has left out messages that the checkpoint consumes")
-                    : isTimedOut
-                    ? new FollowerEvent.Waiting($"Executing checkpoint {posted.Number} timed out; retrying.")
-                    {
-                        Cause = HaltCause.Obstructed,
-                    }
-                    : new FollowerEvent.Diverged(posted.Number, (int)chunk.Header.Index, reason!);
-            }
-
-            used = new ChunkLimits(used.Gas + verified.Used.Gas, used.Transactions + verified.Used.Transactions, used.Data + verified.Used.Data);
-            parent = verified.Header;
-            parentHash = verified.Hash;
-            layer = ((WorldStateLayer)verified.State).Layer;
-            _hashes.Add(parent.Number, parentHash);
-            Executed?.Invoke(verified);
-            _chunks++;
-            _transactions += (ulong)verified.Transactions.Length;
-        }
-
-        byte[] passer = Cloud.Bridge.Withdrawals.Withdrawal.MessagePasser.ToArray();
-        return new FollowerEvent.Followed(new FollowedCheckpoint(posted, data.Header, parent, parentHash, layer)
-        {
-            Attestations = read.Attestations,
-            MendedIn = read.MendedIn,
-            MayHaveWithdrawals = data.Chunks.Any(chunk => chunk.Header.Block.LogsBloom.MayContain(passer)),
-        });
+        Executed?.Invoke(chunk);
+        _chunks++;
+        _transactions += (ulong)chunk.Transactions.Length;
     }
 
-    private (VerifiedChunk? Chunk, string? Reason, bool IsTimedOut) Verify(
-        ChunkData chunk, BlockHeader parent, in Hash256 parentHash, StateLayer layer, in ChunkLimits used, RollupState state, CancellationToken cancellationToken)
+    [MemberNotNull(nameof(_watcher))]
+    private void Resume()
     {
-        ChunkHeader header = chunk.Header;
-        DepositOutcome deposits = DepositRule.Expect(state.Inbox, Tip.InHash, header.Index, header.InHash, _options.Deposits);
-        if (deposits is not DepositOutcome.Expected expected)
+        FollowerBookmarks.Bookmark? bookmark = _state.FindBookmark();
+        (_watcher, IsRevoked, _final) = (_openWatcher(bookmark?.After), false, null);
+        StartOver();
+        if (bookmark is not null)
         {
-            return (null, deposits.ToString(), false);
+            _state.ResumeAt(bookmark.Chain, bookmark.Hashes);
+            (_resumesAfter, _provenForGood) = (Tip.Posted, _chain[0].Posted.Number);
         }
-
-        ImmutableArray<Transaction>.Builder transactions = ImmutableArray.CreateBuilder<Transaction>(chunk.Transactions.Length);
-        foreach (Bytes raw in chunk.Transactions)
-        {
-            if (Transaction.Decode(raw.Span, _options.Transactions) is not TransactionDecoding.Decoded decoded)
-            {
-                return (null, $"transaction {transactions.Count} is none", false);
-            }
-
-            transactions.Add(decoded.Transaction);
-        }
-
-        ChunkContext context = _rules.ContextOf(
-            parent, in parentHash, header.Slot, header.Index, header.Block.FeeRecipient, _hashes,
-            header.Block.ExtraData) with { Deposits = expected.Transactions };
-        using ChunkVerification session = _verifier.Open(
-            new WorldStateLayer(layer, header.Block.Number), context, _rules.In(header.Slot).LimitsAfter(in used));
-        VerificationResult result = session.Append(transactions.DrainToImmutable(), header.Block, _time.GetUtcNow() + _options.ChunkTimeout, cancellationToken);
-        return result is VerificationResult.Valid valid
-            ? (valid.Chunk, null, false)
-            : (null, result.ToString(), result is VerificationResult.TimedOut);
     }
 
     private void StartOver()
     {
         _queue.Clear();
         _passed.Clear();
-        _chain.Clear();
         _proofs.Clear();
-        (Halt, _hasReachedDisk) = (null, false);
-        if (FollowerOrigin.Of(_world) is { Checkpoint: var origin, Hashes: var hashes })
+        Halt = null;
+        if (_state.Origin is { Checkpoint: var origin, Hashes: var hashes })
         {
-            _hashes.Reset(origin.LastBlock.Number, hashes);
-            _chain.Add(origin.On(_world));
+            _state.StartAt(origin, hashes);
             (_resumesAfter, _provenForGood, _origin) = (origin.Posted, origin.Posted.Number, origin.Posted.Number);
             return;
         }
 
         (_resumesAfter, _provenForGood) = (null, 0);
         Hash256 hash = _options.Genesis.ComputeHash();
-        _hashes.Reset(_options.Genesis.Number, [hash]);
-        StateLayer? genesis = _world.Flattened.BlockNumber == _options.Genesis.Number ? _world.Flattened : null;
-        _chain.Add(new FollowedCheckpoint(_watcher.Genesis, null, _options.Genesis, hash, genesis));
+        _state.StartAt(new FollowedCheckpoint(_watcher.Genesis, null, _options.Genesis, hash, null), [hash]);
     }
 }

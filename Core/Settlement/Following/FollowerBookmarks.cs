@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Ethereum.Blocks;
-using Cloud.Execution.State;
 using Cloud.Protocol.Messages;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Watching;
@@ -8,14 +7,15 @@ using Cloud.Storage.Records;
 
 namespace Cloud.Settlement.Following;
 
-/// <summary>Stores what a follower needs besides its state to resume, under the hash of that state's block.</summary>
+/// <summary>Stores what a follower needs besides its state to resume.</summary>
 internal sealed class FollowerBookmarks(StoredWatcher watcher)
 {
     /// <summary>Stores the bookmark of a checkpoint that is about to be settled.</summary>
+    /// <param name="name">What it is found by.</param>
     /// <param name="chain">The followed checkpoints up to that one, from the proven one on.</param>
     /// <param name="hashes">Hashes of its last block and of the blocks before, oldest first.</param>
-    public void Add(List<FollowedCheckpoint> chain, IReadOnlyCollection<Hash256> hashes) =>
-        watcher.SetBookmark(chain[^1].BlockHash, RecordFields.Encode(writer =>
+    public void Set(Hash256 name, List<FollowedCheckpoint> chain, IReadOnlyCollection<Hash256> hashes) =>
+        watcher.SetBookmark(name, RecordFields.Encode(writer =>
         {
             writer.WriteList(chain, static (fields, followed) =>
             {
@@ -26,31 +26,26 @@ internal sealed class FollowerBookmarks(StoredWatcher watcher)
             writer.WriteList(hashes, RecordFields.WriteHash);
         }));
 
-    public void Remove(Hash256 block) => watcher.SetBookmark(block, null);
+    public void Remove(Hash256 name) => watcher.SetBookmark(name, null);
 
-    /// <summary>Finds the settled block's bookmark; null if there is none, or L1 has another history.</summary>
-    public Bookmark? Find(WorldState world) => watcher.Find(log =>
+    /// <summary>Finds a bookmark; null if there is none, or L1 has another history.</summary>
+    public Bookmark? Find(Hash256 name) => watcher.Find(log =>
     {
-        if (log.FindBookmark(world.Settled.BlockHash) is not { } value)
+        if (log.FindBookmark(name) is not { } value)
         {
             return null;
         }
 
         (ImmutableArray<FollowedCheckpoint> chain, ImmutableArray<Hash256> hashes) = RecordFields.Decode(
             value, static reader => (reader.ReadList(ReadFollowed), reader.ReadList(RecordFields.ReadHash)));
-        return FindParent(log, chain[^1].Posted) is { } after
-            ? new Bookmark(chain.SetItem(chain.Length - 1, chain[^1].On(world)), hashes, after)
-            : null;
+        return FindParent(log, chain[^1].Posted) is { } after ? new Bookmark(chain, hashes, after) : null;
     });
 
     /// <summary>Finds the bookmark that a state from a snapshot implies; null unless the log has its block.</summary>
-    public Bookmark? FindOrigin(WorldState world) =>
-        FollowerOrigin.Of(world) is { Checkpoint: var origin, Hashes: var hashes }
-        && origin.BlockHash == world.Settled.BlockHash
-            ? watcher.Find(log => FindParent(log, origin.Posted) is { } after
-                ? new Bookmark([origin.On(world)], hashes, after)
-                : null)
-            : null;
+    public Bookmark? FindOrigin(FollowerOrigin? origin) => origin is null ? null
+        : watcher.Find(log => FindParent(log, origin.Checkpoint.Posted) is { } after
+            ? new Bookmark([origin.Checkpoint], origin.Hashes, after)
+            : null);
 
     public PostedCheckpoint? FindCheckpoint(ulong number) => watcher.Find(log => log.FindCheckpoint(number));
 

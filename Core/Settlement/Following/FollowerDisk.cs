@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Cloud.Execution.State;
+using Cloud.L1.Blobs;
 
 namespace Cloud.Settlement.Following;
 
@@ -7,12 +9,11 @@ namespace Cloud.Settlement.Following;
 /// A follower resumes at its settled checkpoint, whose L1 block is firm. Later ones are on disk only to save memory.
 /// A restart undoes them, because L1 may have reorganised meanwhile.
 /// </remarks>
-/// <param name="world">The state.</param>
-/// <param name="chain">The followed checkpoints.</param>
-/// <param name="hashes">The hashes of their blocks.</param>
-/// <param name="bookmarks">Null for a follower that reads L1 again after a restart.</param>
-internal sealed class FollowerDisk(
-    WorldState world, List<FollowedCheckpoint> chain, KnownBlocks hashes, FollowerBookmarks? bookmarks)
+/// <param name="world">The state; used by nobody else.</param>
+/// <param name="options">Says when to write.</param>
+/// <param name="bookmarks">Has a bookmark for the settled block; null for none.</param>
+internal sealed class FollowerDisk(WorldState world, FollowerOptions options, FollowerBookmarks? bookmarks)
+    : FollowerState(bookmarks)
 {
     // A commit is put together in memory. So much gas changes at most 6,000 keys.
     private const ulong GasOfCommit = 30_000_000;
@@ -20,16 +21,88 @@ internal sealed class FollowerDisk(
     // An empty block takes memory too.
     private const ulong GasOfBlock = 100_000;
 
+    // Whether the tip has been at or above the settled block since the start.
+    private bool _hasReachedDisk;
+
+    public override FollowerOrigin? Origin => FollowerOrigin.Of(world);
+
+    public override bool IsTipExecuted => world.IsNew || Tip.LastBlock.Number >= world.Flattened.BlockNumber;
+
+    /// <summary>Whether the state on disk is known to be of the followed chain.</summary>
+    private bool HasPassedSettled => _hasReachedDisk || Tip.LastBlock.Number >= world.Settled.BlockNumber;
+
     /// <summary>Whether the history reaches the tip. An earlier release has kept only the newest blocks.</summary>
-    public bool CanRewindToTip => Tip.LastBlock.Number >= world.OldestBlock && hashes.Serves(Tip.LastBlock.Number);
+    private bool CanRewindToTip => Tip.LastBlock.Number >= world.OldestBlock && Hashes.Serves(Tip.LastBlock.Number);
 
-    private FollowedCheckpoint Tip => chain[^1];
-
-    /// <summary>Writes the oldest checkpoints, until those in memory have used at most so much gas.</summary>
-    public void Spill(ulong limit)
+    /// <summary>A state of another genesis is taken too, so that the first execution names the fault.</summary>
+    public override void StartAt(FollowedCheckpoint first, ImmutableArray<Hash256> hashes)
     {
-        ulong gas = 0;
-        for (int i = chain.Count - 1; i >= 0 && chain[i] is { State.IsFlattened: false, Header: { } header }; i--)
+        base.StartAt(first, hashes);
+        _hasReachedDisk = false;
+        if (first.Header is null && world.Flattened.BlockNumber == first.LastBlock.Number)
+        {
+            Chain[0] = first with { State = world.Flattened };
+        }
+    }
+
+    public override FollowerBookmarks.Bookmark? FindBookmark() => Bookmarks?.Find(world.Settled.BlockHash)
+        ?? (Origin is { } origin && origin.Checkpoint.BlockHash == world.Settled.BlockHash
+            ? Bookmarks?.FindOrigin(origin)
+            : null);
+
+    public override void ResumeAt(IEnumerable<FollowedCheckpoint> chain, ImmutableArray<Hash256> hashes)
+    {
+        base.ResumeAt(chain, hashes);
+        Chain[^1] = Tip with { State = FindState(Tip.LastBlock.Number, Tip.BlockHash) };
+    }
+
+    public override void BeginStep() => _hasReachedDisk = HasPassedSettled;
+
+    /// <summary>Undoes what L1 has removed, and what an earlier run has written above its settled block.</summary>
+    public override void Rewind(CancellationToken token)
+    {
+        if (!HasPassedSettled || !CanRewindToTip)
+        {
+            world.Rewind(world.Settled.BlockNumber, world.Settled.BlockHash, token);
+            return;
+        }
+
+        if (Tip.LastBlock.Number < world.Settled.BlockNumber)
+        {
+            MoveBookmark(Chain.Count - 1);
+        }
+
+        world.Rewind(Tip.LastBlock.Number, Tip.BlockHash, token);
+        Chain[^1] = Tip with { State = world.Flattened };
+    }
+
+    /// <summary>Which chain an earlier run has written is seen at the flattened block.</summary>
+    public override (HaltCause Cause, string Reason)? FindConflict(ulong number, Hash256 hash) =>
+        !IsOnDisk(number) ? null
+        : _hasReachedDisk ? (HaltCause.Obstructed, "the state on disk is of checkpoints that L1 has dropped")
+        : number == world.Flattened.BlockNumber && hash != world.FlattenedHash
+        ? (HaltCause.LocalFault,
+            $"block {number} on disk is {world.FlattenedHash}; the folder belongs to another chain")
+        : null;
+
+    public override int CountVerified(ImmutableArray<ChunkData> chunks) =>
+        chunks.TakeWhile(chunk => IsOnDisk(chunk.Header.Block.Number)).Count();
+
+    public override StateLayer? FindState(ulong number, Hash256 hash) =>
+        world.FlattenedHash == hash ? world.Flattened : null;
+
+    public override FollowerEvent LacksParentOf(ulong checkpoint) =>
+        new FollowerEvent.Diverged(checkpoint, 0, "the state on disk is in the middle of a checkpoint")
+        {
+            Cause = HaltCause.LocalFault,
+        };
+
+    /// <summary>Writes the oldest checkpoints too, until those in memory have used little enough gas.</summary>
+    public override void Add(FollowedCheckpoint checkpoint)
+    {
+        Chain.Add(checkpoint);
+        (ulong gas, ulong limit) = (0, options.Flatten ? options.MaxGasInMemory : ulong.MaxValue);
+        for (int i = Chain.Count - 1; i >= 0 && Chain[i] is { State.IsFlattened: false, Header: { } header }; i--)
         {
             if ((gas += header.GasUsed + (GasOfBlock * header.Chunks)) > limit)
             {
@@ -38,28 +111,16 @@ internal sealed class FollowerDisk(
         }
     }
 
-    /// <summary>Makes a firm checkpoint the one to resume at, unless a later one is.</summary>
-    /// <param name="index">Its index in the chain.</param>
-    public void Settle(int index)
+    public override void Settle(int index)
     {
-        if (chain[index].LastBlock.Number > world.Settled.BlockNumber)
+        if (options.Flatten && Chain[index].LastBlock.Number > world.Settled.BlockNumber)
         {
             WriteThrough(index);
-            ResumeAt(index);
+            MoveBookmark(index);
         }
     }
 
-    /// <summary>Undoes the checkpoints that L1 has removed.</summary>
-    public void RewindToTip(CancellationToken token)
-    {
-        if (Tip.LastBlock.Number < world.Settled.BlockNumber)
-        {
-            ResumeAt(chain.Count - 1);
-        }
-
-        world.Rewind(Tip.LastBlock.Number, Tip.BlockHash, token);
-        chain[^1] = Tip with { State = world.Flattened };
-    }
+    private bool IsOnDisk(ulong number) => number <= world.Flattened.BlockNumber && !world.IsNew;
 
     private void WriteThrough(int last)
     {
@@ -67,27 +128,27 @@ internal sealed class FollowerDisk(
         world.Settle(world.Settled.BlockNumber, world.Settled.StateRoot, world.Settled.BlockHash);
 
         // L1 can remove every checkpoint that is not proven.
-        world.PinnedBlock = chain[0].LastBlock.Number;
+        world.PinnedBlock = Chain[0].LastBlock.Number;
         ulong gas = 0;
-        for (int i = chain.FindLastIndex(last, static one => one.State is not { IsFlattened: false }) + 1;
+        for (int i = Chain.FindLastIndex(last, static one => one.State is not { IsFlattened: false }) + 1;
             i <= last;
             i++)
         {
-            if ((gas += chain[i].Header!.GasUsed) >= GasOfCommit || i == last)
+            if ((gas += Chain[i].Header!.GasUsed) >= GasOfCommit || i == last)
             {
-                gas = world.TryFlatten(chain[i].State!, chain[i].BlockHash) ? 0UL
+                gas = world.TryFlatten(Chain[i].State!, Chain[i].BlockHash) ? 0UL
                     : throw new InvalidOperationException("A followed checkpoint does not stand on the stored state.");
             }
         }
     }
 
     /// <summary>The bookmark is written first, so that a crash leaves one for whichever block is settled.</summary>
-    private void ResumeAt(int index)
+    private void MoveBookmark(int index)
     {
         Hash256 before = world.Settled.BlockHash;
-        FollowedCheckpoint settled = chain[index];
-        bookmarks?.Add(chain[..(index + 1)], hashes.EndingWith(settled.LastBlock.Number));
+        FollowedCheckpoint settled = Chain[index];
+        Bookmarks?.Set(settled.BlockHash, Chain[..(index + 1)], Hashes.EndingWith(settled.LastBlock.Number));
         world.Settle(settled.LastBlock.Number, settled.LastBlock.StateRoot, settled.BlockHash);
-        bookmarks?.Remove(before);
+        Bookmarks?.Remove(before);
     }
 }

@@ -3,7 +3,6 @@ using Cloud.Ethereum.Blocks;
 using Cloud.Execution.State;
 using Cloud.Protocol.Messages;
 using Cloud.Settlement.Watching;
-using Cloud.Storage;
 using Cloud.Storage.Records;
 
 namespace Cloud.Settlement.Following;
@@ -13,20 +12,15 @@ namespace Cloud.Settlement.Following;
 /// <param name="Hashes">Hashes of its last block and of up to 255 before, oldest first.</param>
 public sealed record FollowerOrigin(FollowedCheckpoint Checkpoint, ImmutableArray<Hash256> Hashes)
 {
-    /// <summary>Stores the origin in the state that begins with it.</summary>
-    /// <param name="import">The state.</param>
-    /// <exception cref="StorageException">It cannot be written.</exception>
-    public void AddTo(StateImport import)
+    /// <summary>The record to store in the state that begins with it.</summary>
+    /// <returns>What <see cref="StateImport.SetOrigin"/> takes.</returns>
+    public byte[] Encode() => RecordFields.Encode(writer =>
     {
-        ArgumentNullException.ThrowIfNull(import);
-        import.SetOrigin(RecordFields.Encode(writer =>
-        {
-            writer.WritePosted(Checkpoint.Posted);
-            writer.WriteData(Checkpoint.Header!.Encode());
-            writer.WriteData(Checkpoint.LastBlock.Encode());
-            writer.WriteList(Hashes, RecordFields.WriteHash);
-        }));
-    }
+        writer.WritePosted(Checkpoint.Posted);
+        writer.WriteData(Checkpoint.Header!.Encode());
+        writer.WriteData(Checkpoint.LastBlock.Encode());
+        writer.WriteList(Hashes, RecordFields.WriteHash);
+    });
 
     /// <summary>The first L1 block whose events are needed to continue a state.</summary>
     /// <param name="world">The state.</param>

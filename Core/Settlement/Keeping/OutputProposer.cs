@@ -68,7 +68,7 @@ public sealed class OutputProposer
             foreach (FollowerEvent.Followed late in events.OfType<FollowerEvent.Followed>()
                 .Where(one => _ends.Contains(one.Checkpoint.Posted.Number)))
             {
-                _ = TryKeep(late.Checkpoint);
+                _ = TryKeep(follower, late.Checkpoint);
             }
 
             if (follower.View is not null)
@@ -150,14 +150,16 @@ public sealed class OutputProposer
     /// <summary>The proven states that have withdrawals, oldest first.</summary>
     private Draft[] ListDrafts(PostedCheckpoint tip)
     {
+        Draft[] proven;
         lock (_gate)
         {
-            return
-            [
-                .. _ahead.Values.Where(draft => draft.Proof.StorageRoot != Keccak256.OfEmptyRlpString
-                    && (draft.Number < tip.Number ? _ends.Contains(draft.Number) : draft.Record == tip.Record)),
-            ];
+            proven = [.. _ahead.Values.Where(
+                draft => draft.Number < tip.Number ? _ends.Contains(draft.Number) : draft.Record == tip.Record)];
         }
+
+        // A state that is too far below the disk's head gets no output. The next one has its withdrawals too.
+        return Array.FindAll(
+            proven, static draft => draft.Found.Value is { } proof && proof.StorageRoot != Keccak256.OfEmptyRlpString);
     }
 
     private void LookAhead(Follower follower)
@@ -168,10 +170,11 @@ public sealed class OutputProposer
             _ahead.Remove(old);
         }
 
-        // A proof costs more the further its state is below the disk's head, and is refused beyond a distance.
+        // The replica may not have the tip yet.
         foreach (FollowedCheckpoint one in follower.Chain.Reverse())
         {
-            if (one.Posted.Number < follower.View!.State.Proven.Number || !TryKeep(one))
+            if (one.Posted.Number < follower.View!.State.Proven.Number
+                || (!TryKeep(follower, one) && !ReferenceEquals(one, follower.Tip)))
             {
                 break;
             }
@@ -179,11 +182,18 @@ public sealed class OutputProposer
     }
 
     /// <returns>False if it is kept already, or its state is gone.</returns>
-    private bool TryKeep(FollowedCheckpoint one)
+    private bool TryKeep(Follower follower, FollowedCheckpoint one)
     {
         (ulong number, CheckpointRecord record) = (one.Posted.Number, one.Posted.Record);
         if (_ahead.GetValueOrDefault(number)?.Record == record || one.Header is null
-            || one.State?.TryProve(Withdrawal.MessagePasser, []) is not { } proof)
+            || follower.StateAfter(one) is not { } state)
+        {
+            return false;
+        }
+
+        // A proof from the history takes up to seconds, so it is made only for a state that needs an output.
+        Lazy<AccountProof?> proof = new(() => state.TryProve(Withdrawal.MessagePasser, []));
+        if (state.Trie is not null && proof.Value is null)
         {
             return false;
         }
@@ -193,8 +203,10 @@ public sealed class OutputProposer
     }
 
     /// <summary>What the output of a checkpoint is made of.</summary>
-    private sealed record Draft(ulong Number, CheckpointRecord Record, CheckpointHeader Header, AccountProof Proof)
+    private sealed record Draft(ulong Number, CheckpointRecord Record, CheckpointHeader Header, Lazy<AccountProof?> Found)
     {
+        public AccountProof Proof => Found.Value!;
+
         public ulong LastBlock => Header.FirstBlock + Header.Chunks - 1;
 
         public Hash256 Root =>

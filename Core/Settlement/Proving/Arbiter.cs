@@ -13,7 +13,7 @@ namespace Cloud.Settlement.Proving;
 /// It stores nothing: the standby's verifier shows what this key has approved. Each verdict names a checkpoint that
 /// the follower has executed or refuted, so a false endpoint gets no other one approved.
 /// </remarks>
-/// <param name="follower">This prover's own execution.</param>
+/// <param name="follower">Has this prover's verdicts.</param>
 /// <param name="account">This prover on L1.</param>
 /// <param name="options">The rollup.</param>
 internal sealed class Arbiter(Follower follower, ProverAccount account, ProverOptions options)

@@ -10,7 +10,7 @@ namespace Cloud.Settlement.Proving;
 /// Each proof is handled once, the newest first, so a prover that stays away causes no polling here. The prover that
 /// endorses last confirms. Not thread-safe.
 /// </remarks>
-/// <param name="follower">Has executed every proven checkpoint.</param>
+/// <param name="follower">Has verified every proven checkpoint.</param>
 /// <param name="account">This prover on L1.</param>
 /// <param name="payer">Pays for confirmations.</param>
 /// <param name="options">The rollup.</param>

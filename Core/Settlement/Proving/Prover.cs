@@ -10,7 +10,7 @@ using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Proving;
 
-/// <summary>An attested prover: it follows L1 and nothing else, executes every epoch again and signs its end. Where enough provers have signed, it proves the epoch on L1. Not safe for several threads.</summary>
+/// <summary>An attested prover: it has every epoch on L1 executed besides its builder, and signs its end. Where enough provers have signed, it proves the epoch on L1. Not safe for several threads.</summary>
 /// <remarks>
 /// Provers find each other's endorsements on L1, or in a store that all of them can reach. Where the contract
 /// allows it, a prover also vetoes a proof that it refutes, and objects to a checkpoint that it cannot prove. As a

@@ -16,7 +16,7 @@ public sealed class StoredWatcher : IDisposable
     /// <summary>The name of its folder in a data folder.</summary>
     public const string FolderName = "watcher";
 
-    private static readonly LmdbOptions Store = new()
+    internal static readonly LmdbOptions Store = new()
     {
         Format = "preconf-cloud watcher 2",
         MapSize = 1L << 26,

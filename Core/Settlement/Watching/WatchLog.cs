@@ -24,7 +24,7 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     private const byte CheckpointHeights = 6;
     private const byte BlockHeights = 7;
     private const byte Transactions = 8;
-    private const byte Bookmarks = 9;
+    internal const byte Bookmarks = 9;
     private const byte ProofHeights = 10;
 
     // They may be from an archive, so they must never be taken for those of a block above the origin.

@@ -61,11 +61,11 @@ internal sealed class RealisticSubject : ISubject
         await MarketChain.RestAsync(chain, token);
         string first = Path.Combine(folder, "first");
         MadeChain.Copy(chain.Data, first);
-        long size = new DirectoryInfo(Path.Combine(chain.Data, ReplicaFolder.FollowerName)).GetFiles()
-            .Sum(static file => file.Length);
+        long size = new DirectoryInfo(Path.Combine(chain.Data, ReplicaFolder.Name, "chain", "state"))
+            .GetFiles().Sum(static file => file.Length);
         bench.AddLowerIsBetter($"state of {options.Entries:N0} accounts and slots", "MiB", size >> 20);
         string copy = Path.Combine(folder, "second");
-        foreach (string part in (string[])[ReplicaFolder.Name, ReplicaFolder.FollowerName, StoredWatcher.FolderName])
+        foreach (string part in (string[])[ReplicaFolder.Name, StoredWatcher.FolderName])
         {
             MadeChain.Copy(Path.Combine(chain.Data, part), Path.Combine(copy, part));
         }

@@ -65,7 +65,6 @@ internal static class ChainMaker
             DeploymentHash = history.HashOf(L1History.DeploymentBlock),
         };
         deployment.Save(chain.Data);
-        MadeChain.Copy(ReplicaFolder.StateOf(replica), Path.Combine(chain.Data, ReplicaFolder.FollowerName));
 
         // The watcher stops where its ranges end. Of a newer block it would keep the hash, and a node would then look
         // for that block below anvil's first one.
@@ -87,8 +86,9 @@ internal static class ChainMaker
         }
 
         PostedCheckpoint last = watcher.FindCheckpoint((ulong)size.Checkpoints)!.Posted;
-        new FollowerBookmarks(watcher).Add([new(last, checkpoints[^1], end.Head, end.Hashes[^1], null)], end.Hashes);
-        await StartFolders.WriteJournalAsync(replica, last, checkpoints[^1]);
+        new FollowerBookmarks(watcher).Set(
+            SharedState.BookmarkName, [new(last, checkpoints[^1], end.Head, end.Hashes[^1], null)], end.Hashes);
+        await StartFolder.WriteJournalAsync(replica, last, checkpoints[^1]);
         chain.Save(size, checkpoints, end.Withdrawal);
     }
 

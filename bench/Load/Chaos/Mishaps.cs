@@ -11,7 +11,7 @@ internal sealed class Mishaps(Run run, Site site, CloudCommand cloud) : IDisposa
     private static readonly string[] Moments = ["/grains/", "/grains/", "/journal", "/publications/"];
 
     /// <summary>The node's stores. No repair can bring back keys or the rollup's files.</summary>
-    private static readonly string[] Stores = ["replica", "follower", "publications", "watcher", "grains", "status"];
+    private static readonly string[] Stores = ["replica", "publications", "watcher", "grains", "status"];
 
     private readonly SemaphoreSlim _turn = new(1, 1);
 

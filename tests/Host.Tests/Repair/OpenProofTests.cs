@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Folders;
-using Cloud.Execution.State;
 using Cloud.L1.JsonRpc;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Snapshots;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Following;
 using Cloud.Settlement.Proving;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
@@ -27,7 +25,7 @@ public sealed class OpenProofTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task A_new_node_serves_from_the_newest_snapshot_and_its_prover_begins_below_the_open_proofs()
+    public async Task A_new_node_begins_below_the_open_proofs_so_that_its_prover_goes_on()
     {
         RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(_folder, RollupKeys.FileName), 1);
         RollupPlan usual = Realistic.ShortPlan;
@@ -48,12 +46,8 @@ public sealed class OpenProofTests : IDisposable
         (string store, string fresh) = (Path.Combine(_folder, "archive"), Path.Combine(_folder, "fresh"));
         await StoppedChain.RunAsync(_folder, InstallAsync, plan: plan, archive: store);
 
-        foreach (string name in (string[])[ReplicaFolder.Name, ReplicaFolder.FollowerName])
-        {
-            Directory.Delete(Path.Combine(_folder, name), recursive: true);
-            Directory.Move(Path.Combine(fresh, name), Path.Combine(_folder, name));
-        }
-
+        Directory.Delete(Path.Combine(_folder, ReplicaFolder.Name), recursive: true);
+        Directory.Move(Path.Combine(fresh, ReplicaFolder.Name), Path.Combine(_folder, ReplicaFolder.Name));
         Directory.Delete(Path.Combine(_folder, "watcher"), recursive: true);
         File.Delete(Path.Combine(_folder, "checked"));
         await StoppedChain.RunAsync(
@@ -76,10 +70,8 @@ public sealed class OpenProofTests : IDisposable
 
             SnapshotManifest used = await new SnapshotInstaller(snapshots, host.Deployment, host.L1Client)
                 .InstallNodeAsync(Directory.CreateDirectory(fresh).FullName, Cancel);
-            using WorldState followed =
-                WorldState.Open(Path.Combine(fresh, ReplicaFolder.FollowerName), new WorldStateOptions());
-            Assert.False(await PaysAsync(used));
-            Assert.True(await PaysAsync(listed.Single(one => one.PostedIn == FollowerOrigin.FirstL1BlockOf(followed))));
+            Assert.False(await PaysAsync(listed[0]));
+            Assert.True(await PaysAsync(used));
 
             async Task<bool> PaysAsync(SnapshotManifest snapshot) =>
                 (await reader.FindProofAsync(snapshot.Checkpoint, Cancel))!.PayableAt

@@ -31,13 +31,10 @@ public sealed class OwnStateTests(StoppedChain chain)
             static host => StoppedChain.UntilAsync(() => host.Replica.View is { Oldest: > 0, OldestState: > 0 }, host),
             ShortHistory);
 
-        // The replica's state gives a new follower, and then new replicas. The last one has the follower's state.
         Action[] mishaps =
         [
-            () => Lose(folder, "follower"),
             () => DamageFreeList(FileOf(folder, ReplicaFolder.BlocksOf, "data.mdb")),
             () => Lose(folder, "replica/journal", "watcher"),
-            () => File.WriteAllBytes(FileOf(folder, ReplicaFolder.StateOf, "CURRENT"), [1]),
         ];
         foreach ((int round, Action mishap) in mishaps.Index())
         {
@@ -50,6 +47,12 @@ public sealed class OwnStateTests(StoppedChain chain)
         }
 
         Assert.Single(Directory.GetDirectories(Path.Combine(folder, RepairLog.FolderName)));
+
+        // The node has no second state, so the loss of this one costs the whole chain's execution.
+        File.WriteAllBytes(FileOf(folder, ReplicaFolder.StateOf, "CURRENT"), [1]);
+        Assert.DoesNotContain(
+            await StoppedChain.RunAsync(folder, host => ProvesAgainAsync(host, (ulong)mishaps.Length), ShortHistory),
+            line => line.StartsWith(Begins, StringComparison.Ordinal));
     }
 
     [Theory]

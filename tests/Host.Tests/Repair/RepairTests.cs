@@ -24,7 +24,7 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
 {
     private static readonly string[] Stores =
     [
-        "replica/chain/state", "replica/chain/blocks", "replica/journal", "follower", "publications", "watcher",
+        "replica/chain/state", "replica/chain/blocks", "replica/journal", "publications", "watcher",
         "grains", "blobs", "promises", "status", "replica/addresses",
     ];
 
@@ -32,12 +32,12 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
     public async Task A_deleted_state_and_a_halved_block_file_are_both_repaired()
     {
         string folder = chain.Copy("known");
-        Array.ForEach(Directory.GetFiles(Path.Combine(folder, "follower"), "*.sst"), File.Delete);
+        Array.ForEach(Directory.GetFiles(Path.Combine(folder, "replica", "chain", "state"), "*.sst"), File.Delete);
         string blocks = Path.Combine(folder, "replica", "chain", "blocks", "data.mdb");
         File.WriteAllBytes(blocks, File.ReadAllBytes(blocks)[..(int)(new FileInfo(blocks).Length / 2)]);
 
         Assert.Equal("repaired", await SurviveAsync(folder));
-        Assert.Equal(2, Directory.GetDirectories(Path.Combine(folder, RepairLog.FolderName)).Length);
+        Assert.Single(Directory.GetDirectories(Path.Combine(folder, RepairLog.FolderName)));
     }
 
     [Fact]

@@ -68,7 +68,6 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
 
         // The same machine with the same L1 and slashing protection, and the chain of the restored folder.
         Directory.Delete(Path.Combine(folder, "replica"), recursive: true);
-        Directory.Delete(Path.Combine(folder, "follower"), recursive: true);
         Directory.Delete(Path.Combine(folder, "watcher"), recursive: true);
         Directory.Delete(Path.Combine(folder, "status"), recursive: true);
         Directory.Move(Path.Combine(restored, "replica"), Path.Combine(folder, "replica"));

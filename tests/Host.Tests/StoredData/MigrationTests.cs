@@ -8,6 +8,7 @@ using Cloud.L1.JsonRpc;
 using Cloud.Migrations;
 using Cloud.Protocol.Deposits;
 using Cloud.Replica.Recovery;
+using Cloud.Settlement.Following;
 using Cloud.Settlement.Watching;
 using Cloud.Storage;
 using Cloud.Storage.Lmdb;
@@ -39,6 +40,20 @@ public sealed class MigrationTests : IDisposable
         Assert.True(found.Count > 1);
         Assert.All(found, one => Assert.Equal(Verify(data), one));
         Assert.True(new FolderMigration(data).Check());
+    }
+
+    [Theory]
+    [InlineData("19255904")]
+    [InlineData("30d341c2")]
+    public async Task The_prover_loses_its_state_and_keeps_its_place_on_L1(string release)
+    {
+        string data = await UnpackAsync(release);
+
+        new FolderMigration(data).Run();
+
+        Assert.False(Directory.Exists(Path.Combine(data, "follower")));
+        using RecordStore watcher = RecordStore.Open(Path.Combine(data, StoredWatcher.FolderName), StoredWatcher.Store);
+        Assert.NotNull(watcher.Find(RecordKey.Of(WatchLog.Bookmarks, SharedState.BookmarkName)));
     }
 
     [Theory]

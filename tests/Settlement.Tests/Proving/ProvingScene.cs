@@ -225,7 +225,9 @@ internal sealed class ProvingScene : IDisposable
         bool sharesFolder = false,
         ulong maxUnprovenBlocks = 4096,
         bool isStandby = false,
-        ProofReader? reader = null)
+        ProofReader? reader = null,
+        IVerifiedChain? replica = null,
+        bool writes = true)
     {
         string name = $"prover {prover}";
         Stop(name);
@@ -238,22 +240,25 @@ internal sealed class ProvingScene : IDisposable
             new(new BeaconOptions { Endpoint = L1.Address, BlockId = BeaconBlockId.Number }, TimeProvider.System);
         _running[name] = [world, watcher, beacon];
         WithholdingSource blobs = new(beacon) { Withholds = WithholdsBlobs, After = LastBlockWithBlobs };
+        FollowerOptions following = new()
+        {
+            Genesis = _block0,
+            Transactions = new TransactionRules { ChainId = TestRollup.L2ChainId, AllowDeposits = true },
+            MaxUnprovenBlocks = maxUnprovenBlocks,
+
+            // Whatever a test has L1 remove must be undone on disk.
+            MaxGasInMemory = 0,
+            Flatten = writes,
+        };
+        FollowerBookmarks bookmarks = new(watcher);
         Follower follower = new(
             watcher,
+            replica is null ? new FollowerDisk(world, following, bookmarks) : new SharedState(replica, bookmarks),
             new CheckpointReader(watcher.Client, blobs, Rollup.Domains, EpochSlots),
-            world,
             Chain.Rules,
-            new ChunkVerifier(new SenderCache(), TimeProvider.System, 1),
-            new FollowerOptions
-            {
-                Genesis = _block0,
-                Transactions = new TransactionRules { ChainId = TestRollup.L2ChainId, AllowDeposits = true },
-                MaxUnprovenBlocks = maxUnprovenBlocks,
-
-                // Whatever a test has L1 remove must be undone on disk.
-                MaxGasInMemory = 0,
-            },
-            TimeProvider.System);
+            new ChunkVerifier(new SenderCache(), _time, 1),
+            following,
+            _time);
         L1Sender sender = SenderOf(name);
         ProverOptions options = new()
         {
@@ -296,7 +301,7 @@ internal sealed class ProvingScene : IDisposable
         Assert.True(world.FlattenedHash == tip.BlockHash || world.TryFlatten(tip.State!, tip.BlockHash));
         using StateImport import = new(PathOf($"prover {prover} state"));
         import.Add(world.Export(tip.LastBlock.Number, 1 << 24).Single());
-        new FollowerOrigin(tip with { State = null }, [tip.BlockHash]).AddTo(import);
+        import.SetOrigin(new FollowerOrigin(tip, [tip.BlockHash]).Encode());
         import.Finish(tip.LastBlock);
     }
 

@@ -4,7 +4,6 @@ using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
 using Cloud.Ethereum.Primitives;
 using Cloud.Ethereum.Transactions;
-using Cloud.Execution.State;
 using Cloud.Host.Fleet;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -186,8 +185,6 @@ public sealed class EveryCheckpointTests : IAsyncLifetime
             deployment.Genesis,
             new ReplicaOptions { DataFolder = Path.Combine(folder, ReplicaFolder.Name) },
             new ReplicaServices { Time = time });
-        using WorldState followed =
-            RebuiltRollup.OpenWorld(Path.Combine(folder, ReplicaFolder.FollowerName), deployment.Genesis);
         using BeaconBlobSource beacon = new(new BeaconOptions { Endpoint = _beacon.Address }, TimeProvider.System);
         using RollupL1 l1 = new(
             _anvil.Client,
@@ -195,7 +192,7 @@ public sealed class EveryCheckpointTests : IAsyncLifetime
             new BlobArchive(new FolderStore(Path.Combine(folder, "blobs")), beacon),
             new RollupL1Options
             {
-                Watcher = RebuiltRollup.WatcherOptionsOf(deployment, replica.Disk!, followed),
+                Watcher = RebuiltRollup.WatcherOptionsOf(deployment, replica.Disk!),
                 Folder = Path.Combine(folder, StoredWatcher.FolderName),
                 Context = Rollup.Context,
                 Clock = RollupClock.Of(Rollup.Parameters),

@@ -1,3 +1,4 @@
+using Cloud.Ethereum.Blocks;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
 using Cloud.Protocol.Messages;
@@ -12,10 +13,10 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cloud.Replica.Snapshots;
 
-/// <summary>The folders of a node that begins at a proven checkpoint.</summary>
-/// <param name="Follower">The follower's state.</param>
-/// <param name="Replica">The replica's folder; null for a program without one.</param>
-internal sealed record StartFolders(string Follower, string? Replica)
+/// <summary>The folder of a replica, or of a state alone, that begins at a proven checkpoint.</summary>
+/// <param name="Folder">The folder, which does not exist yet.</param>
+/// <param name="IsReplica">Whether it has blocks and a journal besides the state.</param>
+internal sealed record StartFolder(string Folder, bool IsReplica)
 {
     /// <summary>A later state of the same chain, whose history the replica keeps; null for none.</summary>
     internal string? Archive { get; init; }
@@ -23,8 +24,7 @@ internal sealed record StartFolders(string Follower, string? Replica)
     /// <summary>The finalized tip until L1 is asked, if a veto can still take the checkpoint back.</summary>
     internal BlockId? Finalized { get; init; }
 
-    internal static StartFolders OfNode(string dataFolder) =>
-        new(Path.Combine(dataFolder, ReplicaFolder.FollowerName), Path.Combine(dataFolder, ReplicaFolder.Name));
+    internal static StartFolder OfNode(string dataFolder) => new(Path.Combine(dataFolder, ReplicaFolder.Name), true);
 
     /// <summary>Writes the journal of a replica whose stored blocks end with a proven checkpoint.</summary>
     internal static async Task WriteJournalAsync(
@@ -47,49 +47,51 @@ internal sealed record StartFolders(string Follower, string? Replica)
         }
     }
 
-    /// <summary>Creates those that do not exist. They get their names last, so a failure leaves nothing.</summary>
+    /// <summary>Creates the folder. It gets its name last, so a failure leaves nothing.</summary>
     /// <param name="posted">The checkpoint.</param>
     /// <param name="header">Its header.</param>
     /// <param name="blocks">Its last block, which the caller has checked against the header.</param>
-    /// <param name="parts">That block's state, which is not trusted.</param>
+    /// <param name="parts">That block's state, which is not trusted. With an archive it is not read.</param>
     /// <exception cref="InvalidDataException">The parts do not give the block's state root.</exception>
     internal async Task CreateAsync(
         PostedCheckpoint posted, CheckpointHeader header, SnapshotBlocks blocks, IAsyncEnumerable<byte[]> parts)
     {
-        string draft = Follower + ".snapshot";
-        (string newState, string newReplica) = (Path.Combine(draft, "state"), Path.Combine(draft, "replica"));
+        string draft = Folder + ".snapshot";
+        string state = IsReplica ? ReplicaFolder.StateOf(draft) : draft;
+        FollowedCheckpoint checkpoint = new(posted, header, blocks.Block.Header, blocks.Block.Hash, null);
+        byte[] origin = new FollowerOrigin(checkpoint, blocks.Hashes).Encode();
         Delete(draft);
         try
         {
-            using (StateImport import = new(newState))
+            if (Archive is not null)
             {
+                CopyArchive(Archive, state, blocks.Block, origin);
+            }
+            else
+            {
+                using StateImport import = new(state);
                 await foreach (byte[] part in parts.ConfigureAwait(false))
                 {
                     import.Add(part);
                 }
 
-                FollowedCheckpoint checkpoint = new(posted, header, blocks.Block.Header, blocks.Block.Hash, null);
-                new FollowerOrigin(checkpoint, blocks.Hashes).AddTo(import);
+                import.SetOrigin(origin);
                 import.Finish(blocks.Block.Header);
             }
 
-            if (Replica is not null && !Directory.Exists(Replica))
+            if (IsReplica)
             {
-                WriteChain(newReplica, Archive ?? newState, blocks);
-                if (Archive is not null)
+                using (BlockStore stored = BlockStore.Open(ReplicaFolder.BlocksOf(draft)))
                 {
-                    using WorldState copy = WorldState.Open(ReplicaFolder.StateOf(newReplica), new WorldStateOptions());
-                    copy.Rewind(blocks.Block.Header.Number, blocks.Block.Hash, CancellationToken.None);
-
-                    // The parts say nothing about the copy's branches, and a wrong one may be why the node repairs.
-                    copy.Verify();
+                    stored.AddAncestors(blocks.Ancestors);
+                    stored.Append(blocks.Block, blocks.Receipts);
                 }
 
-                await WriteJournalAsync(newReplica, posted, header, Finalized).ConfigureAwait(false);
-                MoveIfMissing(newReplica, Replica);
+                await WriteJournalAsync(draft, posted, header, Finalized).ConfigureAwait(false);
             }
 
-            MoveIfMissing(newState, Follower);
+            Directory.Move(draft, Folder);
+            DurableFolder.Flush(Path.GetDirectoryName(Path.GetFullPath(Folder))!);
         }
         finally
         {
@@ -97,29 +99,27 @@ internal sealed record StartFolders(string Follower, string? Replica)
         }
     }
 
-    private static void WriteChain(string replica, string state, SnapshotBlocks blocks)
+    private static void CopyArchive(string archive, string state, Block block, byte[] origin)
     {
-        Directory.CreateDirectory(ReplicaFolder.StateOf(replica));
-        foreach (string file in Directory.GetFiles(state))
+        Directory.CreateDirectory(state);
+        foreach (string file in Directory.GetFiles(archive))
         {
-            string copy = Path.Combine(ReplicaFolder.StateOf(replica), Path.GetFileName(file));
+            string copy = Path.Combine(state, Path.GetFileName(file));
             File.Copy(file, copy);
             using SafeFileHandle written = File.OpenHandle(copy, FileMode.Open, FileAccess.Write);
             RandomAccess.FlushToDisk(written);
         }
 
-        using BlockStore stored = BlockStore.Open(ReplicaFolder.BlocksOf(replica));
-        stored.AddAncestors(blocks.Ancestors);
-        stored.Append(blocks.Block, blocks.Receipts);
-    }
-
-    private static void MoveIfMissing(string draft, string folder)
-    {
-        if (!Directory.Exists(folder))
+        using WorldState world = WorldState.Open(state, new WorldStateOptions());
+        world.Rewind(block.Header.Number, block.Hash, CancellationToken.None);
+        if (world.Flattened.StateRoot != block.Header.StateRoot)
         {
-            Directory.Move(draft, folder);
-            DurableFolder.Flush(Path.GetDirectoryName(Path.GetFullPath(folder))!);
+            throw new InvalidDataException($"its history does not have the state root of block {block.Header.Number}");
         }
+
+        // A wrong leaf or branch may be why the node repairs.
+        world.Verify();
+        world.SetOrigin(origin);
     }
 
     private static void Delete(string folder)
