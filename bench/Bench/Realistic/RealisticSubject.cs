@@ -14,6 +14,7 @@ internal sealed class RealisticSubject : ISubject
     private const double LeastOverAnvil = 2;
     private const double LeastColdShare = 0.6;
     private const double MostSlowdown = 2;
+    private const double MostDeviceBytes = 16_000;
     private const long ColdBytes = 1L << 30;
     private const int WarmUpSeconds = 60;
     private const int MostOfAnvilHolder = 50;
@@ -125,6 +126,7 @@ internal sealed class RealisticSubject : ISubject
             (warm is not null || !Runs(bench, "warm"), "a rate that holds warm"),
             (cold is not null || !Runs(bench, "cold"), "a rate that holds cold"),
             (!(warm?.Rate < LeastOverAnvil * peer), $"warm, {LeastOverAnvil} times anvil's rate"),
+            (!(warm?.DeviceBytes > MostDeviceBytes && options.Rate is null), "warm, at most 16 kB to the device each"),
             (!(cold?.Rate < LeastColdShare * warm?.Rate), $"cold, {LeastColdShare:P0} of the warm rate"),
             (!(slowdown > MostSlowdown), $"beside unpaid transactions, at most {MostSlowdown} times the p99"));
 
@@ -189,6 +191,12 @@ internal sealed class RealisticSubject : ISubject
         bench.AddHigherIsBetter($"{name}: rate that holds for {hold} s", "tx/s", best.Rate, only is null ? peer : null);
         bench.AddLowerIsBetter($"{name}: receipt, p50", "ms", best.P50);
         bench.AddLowerIsBetter($"{name}: receipt, p99", "ms", best.P99);
+        bench.AddLowerIsBetter($"{name}: CPU of node and follower", "µs each", best.CpuMicroseconds);
+        if (best.DeviceBytes is { } written)
+        {
+            bench.AddLowerIsBetter($"{name}: written to the device", "kB each", written / 1000);
+        }
+
         bench.AddLowerIsBetter($"{name}: major page faults of the node", "each", best.Faults);
         bench.AddLowerIsBetter($"{name}: heap of the node", "MiB", best.HeapMiB);
         if (best.Memory is var (mean, peak))

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Cloud.Load;
 using Cloud.Load.Age;
 using Cloud.Traffic;
 
@@ -26,7 +27,7 @@ internal sealed class Trials(NodeProcess node, NodeProcess follower, MarketLoad 
         Array.ForEach(limits, static limit => limit.Enforce());
         using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(token);
         string? miss = null;
-        long faults = ReadFaults();
+        (long faults, TimeSpan cpu, long? written) = (ReadFaults(), ReadCpu(), ReadDevice());
         Task<LatencyHistogram> sending = load.SendAsync(rate, seconds, Miss, stop.Token);
         Task<(double Mean, double Peak)?> limiting = Task.Factory.StartNew(
             () => Limit(sending), token, TaskCreationOptions.LongRunning, TaskScheduler.Default);
@@ -54,14 +55,19 @@ internal sealed class Trials(NodeProcess node, NodeProcess follower, MarketLoad 
 
         token.ThrowIfCancellationRequested();
         (LatencyHistogram latencies, (double Mean, double Peak)? memory) = (await sending, await limiting);
+        double count = Math.Max(1, latencies.Count);
         return new Trial(
             rate,
             miss ?? (memory?.Mean > 1 ? "the limit on memory was not kept" : null),
             latencies.PercentileMs(0.5),
             latencies.PercentileMs(0.99),
-            (double)(ReadFaults() - faults) / Math.Max(1, latencies.Count),
+            (ReadFaults() - faults) / count,
             await node.ReadHeapAsync(token) / (1 << 20),
-            memory);
+            memory)
+        {
+            CpuMicroseconds = (ReadCpu() - cpu).TotalMicroseconds / count,
+            DeviceBytes = (ReadDevice() - written) / count,
+        };
 
         void Miss(string why)
         {
@@ -78,6 +84,9 @@ internal sealed class Trials(NodeProcess node, NodeProcess follower, MarketLoad 
         long height = await ReadHeightAsync(node, token);
         await node.UntilAsync("proving", async () => (long?)await node.ReadTipAsync("proven", token) >= height, token);
     }
+
+    // The nodes' folders are temporary ones.
+    private static long? ReadDevice() => DiskCounters.Read(Path.GetTempPath()).Device;
 
     private static async Task<long> ReadHeightAsync(NodeProcess of, CancellationToken token) =>
         Convert.ToInt64((await of.AskAsync("eth_blockNumber", [], token)).GetString(), 16);
@@ -107,6 +116,8 @@ internal sealed class Trials(NodeProcess node, NodeProcess follower, MarketLoad 
 
         return limits.Length > 0 ? (sum / seconds, peak) : null;
     }
+
+    private TimeSpan ReadCpu() => node.Process.TotalProcessorTime + follower.Process.TotalProcessorTime;
 
     // majflt is the tenth field after the program's name, see proc_pid_stat(5).
     private long ReadFaults() => long.Parse(
