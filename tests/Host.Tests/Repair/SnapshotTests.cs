@@ -133,7 +133,9 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
             },
             l1Route: ExpiringBelow(first.PostedIn - 1),
             archive: store);
-        Assert.Single(said, line => line.StartsWith("starting from the snapshot", StringComparison.Ordinal));
+
+        // The restored replica is all that the node and its prover need.
+        Assert.DoesNotContain(said, line => line.StartsWith("starting from the snapshot", StringComparison.Ordinal));
     }
 
     [Fact]
