@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Processing;
 
@@ -15,8 +16,10 @@ public sealed partial class ChunkBuilder
     // those who fail again and again, which is free, delay only each other.
     private ulong _wastedFirst;
 
-    private static ulong GasLimitOf(Candidate candidate) =>
-        (ulong)candidate.Members.Sum(static member => (long)member.Transaction.GasLimit);
+    private static ChunkLimits NeedsOf(ImmutableArray<(Transaction Transaction, Address Sender)> members) => new(
+        (ulong)members.Sum(static member => (long)member.Transaction.GasLimit),
+        members.Length,
+        members.Sum(static member => (long)member.Transaction.Raw.Length));
 
     private void TakeConditional(Transaction offered, in Address sender, in ChunkLimits budget, in ChunkLimits used)
     {
@@ -26,7 +29,7 @@ public sealed partial class ChunkBuilder
             return;
         }
 
-        bool isFirst = !_pool.FailedNonces.Contains(candidate);
+        bool isFirst = !_pool.FailedNonces.Contains(candidate.Members[0]);
         if ((isFirst ? _wastedFirst : _wasted) >= _limits.Gas / 2)
         {
             _selection.Pass();
@@ -39,18 +42,14 @@ public sealed partial class ChunkBuilder
             return;
         }
 
-        ChunkLimits needed = new(
-            GasLimitOf(candidate),
-            candidate.Members.Length,
-            candidate.Members.Sum(static member => (long)member.Transaction.Raw.Length));
+        ChunkLimits needed = NeedsOf(candidate.Members);
         if (ChunkLimits.Min(in needed, in _limits) != needed || needed.Gas > _plan.MaxTransactionGas)
         {
             _selection.Pass();
             return;
         }
 
-        if (ChunkLimits.Min(in needed, budget.Minus(in used)) != needed
-            || _execution.Used.Gas + needed.Gas > _plan.Context.GasLimit)
+        if (ChunkLimits.Min(in needed, budget.Minus(in used)) != needed || needed.Gas > _execution.GasLeft)
         {
             _misfits++;
             _selection.SkipSender();
@@ -58,10 +57,19 @@ public sealed partial class ChunkBuilder
         }
 
         _selection.Pass();
-        switch (TrySoundly(offered, candidate, isFirst))
+        bool mayStop = MayStop(candidate.Members[0], needed.Gas);
+        switch (TrySoundly(candidate, mayStop ? new ShortCalls() : null, TimeSpan.Zero))
         {
             case TrialOutcome.Passes:
-                Include(candidate);
+                // A transaction alone may have passed without running. Half a bundle could not be undone.
+                if (!Include(candidate, mayStop && candidate.Members.Length == 1 ? new ShortCalls() : null))
+                {
+                    SetAside(candidate.Members, isConditional: true);
+                }
+
+                break;
+            case TrialOutcome.Stopped:
+                SetAside(candidate.Members, isConditional: true);
                 break;
             case TrialOutcome.Fails failure:
                 _pool.FailIn(candidate, failure.Reason, _plan.Context.Number, _plan.Context.Timestamp);
@@ -71,27 +79,63 @@ public sealed partial class ChunkBuilder
         }
     }
 
-    private TrialOutcome TrySoundly(Transaction offered, Candidate candidate, bool isFirst)
+    /// <summary>Tries a candidate again, at the place where it would stand now.</summary>
+    /// <remarks>A run that is not used counts as a failed trial, also if a review has dropped it meanwhile.</remarks>
+    private void TakeConditional(AsideRun run)
     {
-        NewestTransaction = offered;
+        (Transaction Transaction, Address) first = run.Members[0];
+        TimeSpan waste = run.Took;
+        if (_pool.FindCandidate(first.Transaction.Hash) is { } candidate
+            && candidate.Members.SequenceEqual(run.Members))
+        {
+            // A bundle's trial shows that all which has no record is short.
+            ShortCalls calls = new(run.Records, run.Members.Length == 1 ? ShortCalls.Allowance : long.MaxValue);
+            switch (TrySoundly(candidate, new ShortCalls(run.Records), run.Took))
+            {
+                case TrialOutcome.Fails failure:
+                    _pool.FailIn(candidate, failure.Reason, _plan.Context.Number, _plan.Context.Timestamp);
+                    return;
+                case TrialOutcome.Passes when Include(candidate, calls):
+                    waste = run.WasteBeside(calls.Repeated);
+                    break;
+                default:
+                    _pool.WastedNonces.Add(first);
+                    break;
+            }
+        }
+
+        if (waste > TimeSpan.Zero)
+        {
+            ChargeFailure(first, gas: 0, waste);
+        }
+    }
+
+    private void ChargeFailure((Transaction, Address) first, ulong gas, TimeSpan spent)
+    {
+        _wasted += gas;
+        _pool.FailureTime.Charge(spent);
+        if (!_pool.FailedNonces.Contains(first))
+        {
+            _wastedFirst += gas;
+            _pool.FirstFailureTime.Charge(spent);
+            _pool.FailedNonces.Add(first);
+        }
+    }
+
+    /// <summary>Tries a candidate, and charges a failure with the time that it has taken here and aside.</summary>
+    private TrialOutcome TrySoundly(Candidate candidate, ShortCalls? calls, TimeSpan aside)
+    {
+        Transaction first = candidate.Members[0].Transaction;
+        NewestTransaction = first;
         ChunkContext context = _plan.Context;
         _trial ??= new Trial(context.Chain.RulesAt(context.Timestamp), context.ToBlockContext());
         (ulong before, long start) = (_trial.Work, _time.GetTimestamp());
         try
         {
-            TrialOutcome outcome = _trial.Run(candidate, _execution.State, _execution.Used.Gas);
+            TrialOutcome outcome = _trial.Run(candidate, _execution.State, _execution.Used.Gas, calls);
             if (outcome is TrialOutcome.Fails)
             {
-                (ulong gas, TimeSpan spent) = (_trial.Work - before, _time.GetElapsedTime(start));
-                _wasted += gas;
-                _pool.FailureTime.Charge(spent);
-                if (isFirst)
-                {
-                    _wastedFirst += gas;
-                    _pool.FirstFailureTime.Charge(spent);
-                    _pool.FailedNonces.Add(candidate);
-                }
-
+                ChargeFailure(candidate.Members[0], _trial.Work - before, aside + _time.GetElapsedTime(start));
                 _pool.ChargeSlowGas(candidate, _trial.SlowGas);
             }
 
@@ -99,22 +143,29 @@ public sealed partial class ChunkBuilder
         }
         catch (Exception exception) when (exception is not OperationCanceledException && ++_faults <= MaxFaults)
         {
-            Faulted?.Invoke(offered, exception);
+            Faulted?.Invoke(first, exception);
             return new TrialOutcome.Fails(Trial.Fault);
         }
     }
 
-    private void Include(Candidate candidate)
+    /// <returns>False if its call was stopped.</returns>
+    private bool Include(Candidate candidate, ShortCalls? calls)
     {
         for (int i = 0; i < candidate.Members.Length; i++)
         {
             (Transaction transaction, Address sender) = candidate.Members[i];
-            if (ExecuteSoundly(transaction, in sender) is not TransactionResult.Included included)
+            TransactionResult? result = ExecuteSoundly(transaction, in sender, calls);
+            if (i == 0 && result is TransactionResult.Stopped)
+            {
+                return false;
+            }
+
+            if (result is not TransactionResult.Included included)
             {
                 _pool.Fail(candidate, $"transaction {transaction.Hash} cannot be executed");
                 if (i == 0)
                 {
-                    return;
+                    return true;
                 }
 
                 // Only a defect gets here after a trial. Giving up the chunk is better than showing half a bundle.
@@ -124,5 +175,7 @@ public sealed partial class ChunkBuilder
             Executed?.Invoke(included.GasUsed);
             _selection.StartAt(in sender, transaction.Nonce + 1);
         }
+
+        return true;
     }
 }

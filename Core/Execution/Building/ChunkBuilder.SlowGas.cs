@@ -9,9 +9,9 @@ public sealed partial class ChunkBuilder
     private void TakeWithinSlowGas(Transaction offered, in Address sender, in ChunkLimits budget, in ChunkLimits used)
     {
         ulong gas = _selection.IsConditional && _pool.FindCandidate(offered.Hash) is { } candidate
-            ? GasLimitOf(candidate)
+            ? NeedsOf(candidate.Members).Gas
             : offered.GasLimit;
-        if (gas > _slowGas.MaxGasLimit(in budget, in used) && !_selection.IsFromDraft)
+        if ((gas > _slowGas.MaxGasLimit(in budget, in used) && !_selection.IsFromDraft) || IsBehindAside(sender, gas))
         {
             Park(in sender);
             return;
@@ -21,7 +21,7 @@ public sealed partial class ChunkBuilder
         _slowGas.Count(in budget, in used, _execution.UsedOf(_plan));
     }
 
-    /// <summary>Leaves the offered sender out until the next time of the schedule.</summary>
+    /// <summary>Leaves the offered sender out until the next time of the schedule, or the end of a run aside.</summary>
     /// <remarks>A skipped one would be offered again for each early flashblock, and misfits end a round.</remarks>
     private void Park(in Address sender)
     {
@@ -29,7 +29,7 @@ public sealed partial class ChunkBuilder
         _parked.Add(sender);
     }
 
-    private void RenewSlowGas()
+    private void Unpark()
     {
         foreach (Address sender in _parked)
         {
@@ -38,6 +38,5 @@ public sealed partial class ChunkBuilder
         }
 
         _parked.Clear();
-        _slowGas.Renew();
     }
 }

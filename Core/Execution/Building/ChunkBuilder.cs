@@ -103,8 +103,6 @@ public sealed partial class ChunkBuilder : IDisposable
     /// <summary>Told of each transaction that was taken, with its gas.</summary>
     internal Action<ulong>? Executed { get; set; }
 
-    private ulong BlockGasLeft => _plan.Context.GasLimit - Math.Min(_plan.Context.GasLimit, _execution.Used.Gas);
-
     /// <summary>Repeats the flashblocks that were emitted before a restart, checks that each comes out the same, and goes on after the last one.</summary>
     /// <param name="plan">What the first run built.</param>
     /// <param name="emitted">Its journal, in order.</param>
@@ -162,7 +160,7 @@ public sealed partial class ChunkBuilder : IDisposable
                 }
 
                 FillOutcome outcome = Fill(cancellationToken);
-                TimeSpan wait = FillUntil - _time.GetUtcNow();
+                TimeSpan wait = WaitsForAside ? AsideWait : FillUntil - _time.GetUtcNow();
                 if (outcome is FillOutcome.Idle or FillOutcome.ShareUsed && wait >= ShortestWait)
                 {
                     TimeSpan early = isEmitting ? wait : UntilEarly() ?? wait;
@@ -224,14 +222,15 @@ public sealed partial class ChunkBuilder : IDisposable
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
+            FollowAside();
             ChunkLimits used = _execution.UsedOf(_plan);
             if (!HasRoom(in _limits, in used))
             {
-                return FillOutcome.ChunkFull;
+                return _aside is null ? FillOutcome.ChunkFull : FillOutcome.ShareUsed;
             }
 
             DateTimeOffset now = _time.GetUtcNow();
-            if (now >= until)
+            if (now >= until && !WaitsForAside)
             {
                 return FillOutcome.TimeUp;
             }
@@ -241,7 +240,7 @@ public sealed partial class ChunkBuilder : IDisposable
                 return FillOutcome.Early;
             }
 
-            if (!HasRoom(in budget, in used) || _misfits > MaxMisfits)
+            if (!HasRoom(in budget, in used) || _misfits > MaxMisfits || _headStart is not null)
             {
                 return FillOutcome.ShareUsed;
             }
@@ -249,7 +248,7 @@ public sealed partial class ChunkBuilder : IDisposable
             if (!_selection.TryNext(out Transaction? transaction, out Address sender))
             {
                 ChunkLimits left = _limits.Minus(in used);
-                _selection.Drained(Math.Min(left.Gas, BlockGasLeft), left.Transactions, left.Data);
+                _selection.Drained(Math.Min(left.Gas, _execution.GasLeft), left.Transactions, left.Data);
                 return FillOutcome.Idle;
             }
 
@@ -286,6 +285,8 @@ public sealed partial class ChunkBuilder : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
+        _aside?.Dispose();
+        _aside = null;
         _selection.Dispose();
         _trial?.Dispose();
         _execution.Dispose();
@@ -335,7 +336,7 @@ public sealed partial class ChunkBuilder : IDisposable
         }
 
         // The budget holds the gas limit, not the gas used, which nobody knows before (flashblocks 3.4). Deposits can leave less than the budget says.
-        if (transaction.GasLimit > Math.Min(budget.Minus(in used).Gas, BlockGasLeft) || size > budget.Data - used.Data)
+        if (transaction.GasLimit > Math.Min(budget.Minus(in used).Gas, _execution.GasLeft) || size > budget.Data - used.Data)
         {
             _misfits++;
             _selection.SkipSender();
@@ -343,10 +344,17 @@ public sealed partial class ChunkBuilder : IDisposable
         }
 
         ulong gasBefore = _execution.Used.Gas;
-        switch (ExecuteSoundly(transaction, in sender))
+
+        // While too much has run aside in vain, a slow call runs here, where it is sure to pay.
+        bool mayStop = MayStop((transaction, sender), transaction.GasLimit) && _pool.WastedTime.HasRest;
+        switch (ExecuteSoundly(transaction, in sender, mayStop ? new ShortCalls() : null))
         {
             case TransactionResult.Included:
                 Executed?.Invoke(_execution.Used.Gas - gasBefore);
+                break;
+            case TransactionResult.Stopped:
+                _selection.Pass();
+                SetAside([(transaction, sender)], isConditional: false);
                 break;
             case var _ when _selection.IsFixed:
                 // It falls out.
@@ -365,12 +373,12 @@ public sealed partial class ChunkBuilder : IDisposable
         }
     }
 
-    private TransactionResult? ExecuteSoundly(Transaction transaction, in Address sender)
+    private TransactionResult? ExecuteSoundly(Transaction transaction, in Address sender, ShortCalls? calls)
     {
         NewestTransaction = transaction;
         try
         {
-            return _execution.Execute(transaction, in sender);
+            return _execution.Execute(transaction, in sender, calls);
         }
         catch (Exception exception) when (exception is not OperationCanceledException && ++_faults <= MaxFaults)
         {
@@ -434,7 +442,8 @@ public sealed partial class ChunkBuilder : IDisposable
         if (next != _trigger)
         {
             _trigger = next;
-            RenewSlowGas();
+            Unpark();
+            _slowGas.Renew();
         }
     }
 
@@ -468,6 +477,8 @@ public sealed partial class ChunkBuilder : IDisposable
         Task delay = Task.Delay(wait, _time, stop.Token);
         Task[] events = forArrival ? [delay, _selection.WhenArrived()] : [delay];
         events = forEmission ? [.. events, _emitting] : events;
+        events = _aside is null ? events : [.. events, _aside.Ended];
+        events = _headStart is null ? events : [.. events, _headStart];
         bool isOnThreadPool = TaskScheduler.Current == TaskScheduler.Default && SynchronizationContext.Current is null;
         await (isOnThreadPool ? Task.WhenAny(events) : FirstOfAsync(events));
         stop.Cancel();

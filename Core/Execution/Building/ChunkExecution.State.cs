@@ -1,9 +1,10 @@
 using Cloud.Ethereum.Primitives;
+using Cloud.Execution.Simulation;
 using Cloud.Execution.State;
 
 namespace Cloud.Execution.Building;
 
-/// <content>The state between two transactions, for conditions.</content>
+/// <content>The state between two transactions, for conditions and slow calls.</content>
 internal sealed partial class ChunkExecution
 {
     // The runner's mark when the newest part was closed.
@@ -11,6 +12,9 @@ internal sealed partial class ChunkExecution
 
     /// <summary>The state that the next transaction would run on.</summary>
     public IStateReader State => field ??= new OpenState(this);
+
+    /// <summary>The same as it is now, for another thread.</summary>
+    public IStateReader CopyState() => new OverlaidState(_layer, _runner.CopyChanges());
 
     private sealed class OpenState(ChunkExecution chunk) : IStateReader
     {

@@ -28,6 +28,7 @@ internal sealed partial class ChunkExecution : IDisposable
     private IStateLayer _layer;
     private IStateLayer _state;
     private ChunkLimits _depositsUsed;
+    private ChunkLimits _reserved;
     private long _data;
     private long _signedBytes;
     private ulong _slowGas;
@@ -67,24 +68,40 @@ internal sealed partial class ChunkExecution : IDisposable
 
     /// <summary>The highest gas limit with which a transaction or bundle surely leaves its slot provable.</summary>
     public ulong ProvableGas => Context.Pace is { Room: var room }
-        ? (room - Math.Min(room, _slowGas)) / ProverGasWeights.Heaviest
+        ? (room - Math.Min(room, _slowGas + _reserved.SlowGas)) / ProverGasWeights.Heaviest
         : ulong.MaxValue;
 
     /// <summary>What deposits use: no budget holds them.</summary>
     public ChunkLimits UsedByDeposits => _depositsUsed;
 
-    /// <summary>What the signed transactions use of a plan's limits.</summary>
+    /// <summary>What the block's gas limit leaves for more transactions.</summary>
+    public ulong GasLeft => Context.GasLimit - Math.Min(Context.GasLimit, _runner.GasUsed + _reserved.Gas);
+
+    /// <summary>Keeps room for transactions that come later, in place of what was kept before.</summary>
+    /// <remarks>They count as if they had run with the worst outcome, so no limit can depend on the real one.</remarks>
+    public void Reserve(in ChunkLimits needs) => _reserved = needs with
+    {
+        SlowGas = needs.Gas * (ulong)(Context.Pace is null ? SlowGasWeights.Slowest : ProverGasWeights.Heaviest),
+    };
+
+    /// <summary>What the signed transactions use of a plan's limits, with what is reserved.</summary>
     /// <remarks>The limit on data is used up at least as fast as that on raw bytes, so one budget holds both.</remarks>
     public ChunkLimits UsedOf(ChunkPlan plan)
     {
         ChunkLimits used = Used.Minus(in _depositsUsed);
         long scaled = (long)((Int128)_signedBytes * plan.Limits.Data / Math.Max(1, plan.MaxRawData));
-        return used with { Data = Math.Max(used.Data, scaled), SlowGas = SignedSlowGas };
+        return new ChunkLimits(
+            used.Gas + _reserved.Gas,
+            used.Transactions + _reserved.Transactions,
+            Math.Max(used.Data, scaled) + _reserved.Data)
+        {
+            SlowGas = SignedSlowGas + _reserved.SlowGas,
+        };
     }
 
     /// <summary>Runs a transaction, and keeps it where it can be part of the block.</summary>
     /// <remarks>After an exception the block is unsound until <see cref="Recover"/>.</remarks>
-    public TransactionResult Execute(Transaction transaction, in Address sender)
+    public TransactionResult Execute(Transaction transaction, in Address sender, ICallRunner? calls = null)
     {
         if (transaction.ChainId is { } chainId && chainId != Context.Chain.ChainId)
         {
@@ -100,7 +117,7 @@ internal sealed partial class ChunkExecution : IDisposable
 
         (ulong slowGas, ulong proverGas) = (_runner.SlowGas, _runner.ProverGas);
         _isRunnerSound = false;
-        TransactionResult result = Run(transaction, in sender);
+        TransactionResult result = Run(transaction, in sender, calls);
         _isRunnerSound = true;
         if (result is TransactionResult.Included included)
         {
@@ -273,9 +290,10 @@ internal sealed partial class ChunkExecution : IDisposable
         }
     }
 
-    private TransactionResult Run(Transaction transaction, in Address sender) => transaction.Type == TransactionType.Deposit
-        ? _runner.Execute(transaction)
-        : _runner.Execute(transaction.Fields, in sender, blobs: null, tracer: null, keepFailed: true);
+    private TransactionResult Run(Transaction transaction, in Address sender, ICallRunner? calls = null) =>
+        transaction.Type == TransactionType.Deposit
+            ? _runner.Execute(transaction)
+            : _runner.Execute(transaction.Fields, in sender, calls);
 
     private void Open()
     {

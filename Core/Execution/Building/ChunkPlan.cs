@@ -34,4 +34,7 @@ public sealed record ChunkPlan
 
     /// <summary>Highest gas limit of a transaction that is taken: how late one transaction can make a flashblock. Larger ones stay in the pool.</summary>
     public ulong MaxTransactionGas { get; init; } = ulong.MaxValue;
+
+    /// <summary>Runs a slow call beside the builder, and completes after it; null where the builder runs all.</summary>
+    internal Func<Action, Task>? RunAside { get; init; }
 }

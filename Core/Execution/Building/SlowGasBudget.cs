@@ -7,7 +7,7 @@ namespace Cloud.Execution.Building;
 internal sealed class SlowGasBudget(ChunkPlan plan, ChunkExecution execution)
 {
     // Nobody knows a transaction's slow gas before it runs, so its gas limit decides. This is enough for a swap.
-    private const ulong ModestGas = 500_000;
+    public const ulong ModestGas = 500_000;
 
     private const ulong Reserve = 3_000_000;
 

@@ -278,7 +278,11 @@ public sealed unsafe partial class VirtualMachine
         }
 
         frame.Gas -= price;
-        SlowGas += price * precompile.SlowGasWeight;
+        if (!TrySpendSlowGas(price * precompile.SlowGasWeight))
+        {
+            return Exit.Halt;
+        }
+
         ProverGas += price * ProverGasWeights.OfPrecompile(number);
         int room = precompile.OutputRoom(input);
         byte* output = Scratch(room);
@@ -404,7 +408,7 @@ public sealed unsafe partial class VirtualMachine
 
         // Init code runs once: it is not worth a place in the cache.
         frame.Code = frame.InitCode = new CompiledCode(initCode.ToArray(), _rules.Opcodes);
-        SlowGas += SlowGasWeights.Slow * SlowGasWeights.OfCode(initCode.Length);
+        _ = TrySpendSlowGas(SlowGasWeights.Slow * SlowGasWeights.OfCode(initCode.Length));
         ProverGas += ProverGasWeights.OfCode(initCode.Length);
         Start(frame, stack);
         return null;

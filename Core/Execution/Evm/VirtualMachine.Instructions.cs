@@ -136,8 +136,12 @@ public sealed unsafe partial class VirtualMachine
         gas = ChargeRange(frame, sp[-1], sp[-2], GasSchedule.KeccakWord, gas);
         if (gas >= 0)
         {
-            SlowGas += SlowGasWeights.Slow
-                * (GasSchedule.Keccak + (GasSchedule.KeccakWord * GasSchedule.Words((long)sp[-2].U0)));
+            long price = GasSchedule.Keccak + (GasSchedule.KeccakWord * GasSchedule.Words((long)sp[-2].U0));
+            if (!TrySpendSlowGas(SlowGasWeights.Slow * price))
+            {
+                return OutOfGas();
+            }
+
             Hash256 hash = Keccak256.Hash(sp[-2].IsZero ? default : new ReadOnlySpan<byte>(frame.Memory + sp[-1].U0, (int)sp[-2].U0));
             sp[-2] = Words.Load((byte*)&hash);
         }
@@ -414,6 +418,11 @@ public sealed unsafe partial class VirtualMachine
     private void BlockRefused(Frame frame, byte* header, UInt256* sp, long gas)
     {
         Cancellation.ThrowIfCancellationRequested();
+        if (gas >= 0 && gas < _leastGas)
+        {
+            Stop();
+        }
+
         long height = (byte*)sp - (byte*)frame.StackBase;
         _halt = height < Unsafe.ReadUnaligned<ushort>(header + 4) ? HaltReason.StackUnderflow
             : height + Unsafe.ReadUnaligned<ushort>(header + 6) > StackBytes ? HaltReason.StackOverflow

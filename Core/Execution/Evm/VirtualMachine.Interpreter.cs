@@ -535,7 +535,7 @@ public sealed unsafe partial class VirtualMachine
                     // Also for a block that is refused, since the second prover runs it up to the fault.
                     ProverGas += Unsafe.ReadUnaligned<ushort>(ip + 9);
                     long height = (byte*)sp - (byte*)frame.StackBase;
-                    if (gas < 0 || height < Unsafe.ReadUnaligned<ushort>(ip + 5) || height + Unsafe.ReadUnaligned<ushort>(ip + 7) > _stackLimit)
+                    if (gas < _leastGas || height < Unsafe.ReadUnaligned<ushort>(ip + 5) || height + Unsafe.ReadUnaligned<ushort>(ip + 7) > _stackLimit)
                     {
                         BlockRefused(frame, ip + 1, sp, gas);
                         goto Halt;

@@ -206,6 +206,7 @@ public sealed unsafe partial class VirtualMachine : IDisposable
             Exit exit = Interpret(frame);
             if (exit == Exit.Enter)
             {
+                MoveFloor(-frame.Gas);
                 frame = _callee!;
                 continue;
             }
@@ -220,6 +221,7 @@ public sealed unsafe partial class VirtualMachine : IDisposable
             }
 
             Frame caller = _frames[frame.Depth - 1];
+            MoveFloor(caller.Gas);
             caller.Gas += gasLeft;
             if (creation)
             {
@@ -318,14 +320,15 @@ public sealed unsafe partial class VirtualMachine : IDisposable
             return CompiledCode.Empty;
         }
 
-        if (account.Compiled is null)
+        if (account.Compiled is not { } code)
         {
-            account.Compiled = _cache.Get(account.CodeHash, _state.GetCode(account), _rules.Opcodes);
-            SlowGas += SlowGasWeights.OfCode(account.Compiled.Length);
-            ProverGas += ProverGasWeights.OfCode(account.Compiled.Length);
+            code = _cache.Get(account.CodeHash, _state.GetCode(account), _rules.Opcodes);
+            _state.SetCompiled(account, code);
+            _ = TrySpendSlowGas(SlowGasWeights.OfCode(code.Length));
+            ProverGas += ProverGasWeights.OfCode(code.Length);
         }
 
-        return account.Compiled;
+        return code;
     }
 
     private byte* Scratch(int length)

@@ -23,7 +23,7 @@ internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
     public List<ulong> SlowGas { get; } = [];
 
     /// <summary>Tries a candidate on a state, in a block that has used some gas.</summary>
-    public TrialOutcome Run(Candidate candidate, IStateReader state, ulong gasUsed)
+    public TrialOutcome Run(Candidate candidate, IStateReader state, ulong gasUsed, ICallRunner? calls = null)
     {
         SlowGas.Clear();
         Conditions conditions = candidate.Conditions;
@@ -39,8 +39,8 @@ internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
 
         Work += conditions.ReadGas;
         bool needsRun = !conditions.Bundle.IsEmpty || !conditions.PaysCoinbase.IsZero;
-        return (conditions.FindMismatch(state) ?? (needsRun ? Execute(candidate, state, gasUsed) : null)) is { } reason
-            ? new TrialOutcome.Fails(reason)
+        return conditions.FindMismatch(state) is { } mismatch ? new TrialOutcome.Fails(mismatch)
+            : needsRun ? Execute(candidate, state, gasUsed, calls)
             : new TrialOutcome.Passes();
     }
 
@@ -74,7 +74,7 @@ internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
         return true;
     }
 
-    private string? Execute(Candidate candidate, IStateReader state, ulong gasUsed)
+    private TrialOutcome Execute(Candidate candidate, IStateReader state, ulong gasUsed, ICallRunner? calls)
     {
         // A runner that has thrown is unsound, so it goes back into the field only after a run.
         BlockExecution runner = _runner ?? new BlockExecution();
@@ -82,11 +82,11 @@ internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
         try
         {
             runner.Open(state, rules, block, gasUsed);
-            string? failure = FindFailure(runner, candidate)
-                ?? FindShortfall(candidate, state, runner.State, runner.GasUsed - gasUsed);
+            TrialOutcome outcome = FindFailure(runner, candidate, calls)
+                ?? CheckPayment(candidate, state, runner.State, runner.GasUsed - gasUsed);
             Work += runner.GasUsed - gasUsed;
             _runner = runner;
-            return failure;
+            return outcome;
         }
         catch
         {
@@ -95,22 +95,24 @@ internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
         }
     }
 
-    private string? FindFailure(BlockExecution runner, Candidate candidate)
+    private TrialOutcome? FindFailure(BlockExecution runner, Candidate candidate, ICallRunner? calls)
     {
         for (int i = 0; i < candidate.Members.Length; i++)
         {
             (Transaction transaction, Address sender) = candidate.Members[i];
             bool mayRevert = candidate.Conditions.Bundle.IsEmpty || candidate.Conditions.Bundle[i].MayRevert;
             ulong before = runner.SlowGas;
-            TransactionResult result =
-                runner.Execute(transaction.Fields, in sender, blobs: null, tracer: null, keepFailed: true);
+            TransactionResult result = runner.Execute(transaction.Fields, in sender, calls);
             SlowGas.Add(runner.SlowGas - before);
             switch (result)
             {
                 case TransactionResult.Refused refused:
-                    return $"transaction {transaction.Hash} is invalid: {refused.Refusal.Message}";
+                    return new TrialOutcome.Fails(
+                        $"transaction {transaction.Hash} is invalid: {refused.Refusal.Message}");
                 case TransactionResult.Included { Receipt.Succeeded: false } failed when !mayRevert:
-                    return $"transaction {transaction.Hash} {Describe(failed.Execution)}";
+                    return new TrialOutcome.Fails($"transaction {transaction.Hash} {Describe(failed.Execution)}");
+                case TransactionResult.Stopped:
+                    return new TrialOutcome.Stopped();
                 default:
                     break;
             }
@@ -119,12 +121,14 @@ internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
         return null;
     }
 
-    private string? FindShortfall(Candidate candidate, IStateReader before, IStateReader after, ulong gas)
+    private TrialOutcome CheckPayment(Candidate candidate, IStateReader before, IStateReader after, ulong gas)
     {
         UInt256 had = AccountOf(before, block.Coinbase).Balance + block.BaseFeesOfCoinbase(gas);
         UInt256 has = AccountOf(after, block.Coinbase).Balance;
         UInt256 paid = has > had ? has - had : UInt256.Zero;
         UInt256 least = candidate.Conditions.PaysCoinbase;
-        return paid < least ? $"the fee recipient gets {paid} wei, not {least}" : null;
+        return paid < least
+            ? new TrialOutcome.Fails($"the fee recipient gets {paid} wei, not {least}")
+            : new TrialOutcome.Passes();
     }
 }

@@ -1,8 +1,6 @@
-using Cloud.Execution.Inclusion;
-
 namespace Cloud.Execution.Pool;
 
-/// <summary>The senders whose trial has failed at their present nonce. Thread-safe.</summary>
+/// <summary>The senders that have had work done in vain at their present nonce. Thread-safe.</summary>
 /// <remarks>
 /// Failing is free, but a new nonce costs a transaction, and a new sender costs its funding. Only a candidate's first
 /// sender counts, since the others can be fresh keys that it funds in the trial.
@@ -16,21 +14,21 @@ internal sealed class FailedNonces
     private readonly HashSet<(Address, ulong)> _failed = [];
     private readonly Queue<(Address, ulong)> _order = [];
 
-    public bool Contains(Candidate candidate)
+    public bool Contains((Transaction Transaction, Address Sender) first)
     {
         lock (_gate)
         {
-            return _failed.Contains(KeyOf(candidate));
+            return _failed.Contains(KeyOf(first));
         }
     }
 
-    public void Add(Candidate candidate)
+    public void Add((Transaction Transaction, Address Sender) first)
     {
         lock (_gate)
         {
-            if (_failed.Add(KeyOf(candidate)))
+            if (_failed.Add(KeyOf(first)))
             {
-                _order.Enqueue(KeyOf(candidate));
+                _order.Enqueue(KeyOf(first));
             }
 
             if (_order.Count > Capacity)
@@ -40,6 +38,6 @@ internal sealed class FailedNonces
         }
     }
 
-    private static (Address, ulong) KeyOf(Candidate candidate) =>
-        (candidate.Members[0].Sender, candidate.Members[0].Transaction.Nonce);
+    private static (Address, ulong) KeyOf((Transaction Transaction, Address Sender) first) =>
+        (first.Sender, first.Transaction.Nonce);
 }

@@ -2,10 +2,10 @@ using Cloud.Protocol.Time;
 
 namespace Cloud.Execution.Pool;
 
-/// <summary>The time that a proposer may spend on trials that fail, for all senders together. Thread-safe.</summary>
+/// <summary>The time that a proposer may spend on work that nobody pays for, for all senders. Thread-safe.</summary>
 /// <remarks>
-/// Gas does not bound it, since a trial can be slow gas or wait for the disk. No trial is interrupted, so a long one
-/// leaves a debt. That outlasts its chunk, or one failure at the start of each chunk could take all the time.
+/// Gas does not bound it, since a trial can be slow gas or wait for the disk. Every trial runs to its end, so a long
+/// one leaves a debt. That outlasts its chunk, or one failure at the start of each chunk could take all the time.
 /// </remarks>
 internal sealed class FailureTime(TimeProvider time)
 {

@@ -64,6 +64,7 @@ public sealed partial class TransactionPool
         _repeats = new FailureBudget(time);
         FailureTime = new FailureTime(time);
         FirstFailureTime = new FailureTime(time);
+        WastedTime = new FailureTime(time);
     }
 
     /// <summary>The block to build on.</summary>

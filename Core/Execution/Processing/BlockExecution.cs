@@ -152,6 +152,9 @@ public sealed partial class BlockExecution : IDisposable
     /// <inheritdoc cref="JournaledState.IsStoredSince"/>
     internal bool IsStoredSince(in Address address, int mark) => _state.IsStoredSince(in address, mark);
 
+    /// <inheritdoc cref="JournaledState.CopyChanges"/>
+    internal StateChanges CopyChanges() => _state.CopyChanges();
+
     /// <summary>What the block changed since the last call, or since it was opened: the input of a state layer and of the root.</summary>
     /// <returns>Changed accounts, slots and code.</returns>
     public StateChanges TakeChanges() => _state.TakeChanges();
@@ -167,19 +170,29 @@ public sealed partial class BlockExecution : IDisposable
         _machines.Clear();
     }
 
+    /// <summary>Runs a signed transaction of a chunk. Without a runner of calls, the machine runs its call.</summary>
+    internal TransactionResult Execute(TransactionFields fields, in Address sender, ICallRunner? calls) =>
+        Execute(fields, in sender, blobs: null, tracer: null, keepFailed: true, calls: calls);
+
     /// <summary>Runs a transaction whose sender is known, with blobs where the chain allows them.</summary>
-    internal TransactionResult Execute(TransactionFields fields, in Address sender, BlobFields? blobs, Tracer? tracer, bool keepFailed, bool isUnsigned = false)
+    internal TransactionResult Execute(
+        TransactionFields fields,
+        in Address sender,
+        BlobFields? blobs,
+        Tracer? tracer,
+        bool keepFailed,
+        bool isUnsigned = false,
+        ICallRunner? calls = null)
     {
         if (Check(fields, sender, blobs, isUnsigned) is { } refusal)
         {
             return new TransactionResult.Refused(refusal);
         }
 
-        TransactionResult result = Run(fields, sender, blobs, _block.BaseFee, tracer);
+        TransactionResult result = Run(fields, sender, blobs, _block.BaseFee, tracer, calls);
         if (result is not TransactionResult.Included included)
         {
-            _state.RevertTransaction();
-            _state.BeginTransaction();
+            _state.AbandonTransaction();
             return result;
         }
 
@@ -232,7 +245,13 @@ public sealed partial class BlockExecution : IDisposable
     }
 
     /// <summary>Buys gas, runs the call, settles. On a refusal the caller undoes what was begun.</summary>
-    private TransactionResult Run(TransactionFields fields, in Address sender, BlobFields? blobs, in UInt256 baseFee, Tracer? tracer)
+    private TransactionResult Run(
+        TransactionFields fields,
+        in Address sender,
+        BlobFields? blobs,
+        in UInt256 baseFee,
+        Tracer? tracer,
+        ICallRunner? calls = null)
     {
         JournaledAccount payer = _state.GetAccount(sender);
         if (Fees(fields, blobs, baseFee, payer, out UInt256 price, out UInt256 prepaid) is { } unfunded)
@@ -259,7 +278,11 @@ public sealed partial class BlockExecution : IDisposable
 
         ulong nonce = payer.Nonce;
         _state.SetNonce(payer, nonce + 1);
-        ExecutionResult execution = RunCall(fields, sender, nonce, price, blobs?.Hashes ?? [], intrinsic, tracer);
+        if (RunCall(fields, sender, nonce, price, blobs?.Hashes ?? [], intrinsic, tracer, calls) is not { } execution)
+        {
+            return new TransactionResult.Stopped();
+        }
+
         ulong gasUsed = GasUsedAfterRefund(fields.GasLimit, execution, intrinsic);
 
         UInt256 refund = price * (UInt256)(fields.GasLimit - gasUsed);
@@ -312,7 +335,7 @@ public sealed partial class BlockExecution : IDisposable
         if (halt == HaltReason.None)
         {
             _state.SetNonce(sender, nonce + 1);
-            execution = RunCall(fields, deposit.From, nonce, UInt256.Zero, [], intrinsic, tracer);
+            execution = RunCall(fields, deposit.From, nonce, UInt256.Zero, [], intrinsic, tracer, calls: null)!;
             gasUsed = GasUsedAfterRefund(fields.GasLimit, execution, intrinsic);
         }
         else
@@ -343,8 +366,16 @@ public sealed partial class BlockExecution : IDisposable
         return result;
     }
 
-    private ExecutionResult RunCall(
-        TransactionFields fields, in Address sender, ulong nonce, in UInt256 price, ImmutableArray<Hash256> blobHashes, IntrinsicGas intrinsic, Tracer? tracer)
+    /// <returns>Null if the runner of calls has stopped it.</returns>
+    private ExecutionResult? RunCall(
+        TransactionFields fields,
+        in Address sender,
+        ulong nonce,
+        in UInt256 price,
+        ImmutableArray<Hash256> blobHashes,
+        IntrinsicGas intrinsic,
+        Tracer? tracer,
+        ICallRunner? calls)
     {
         long coldKeys = _state.ColdKeys;
         WarmUp(fields, sender);
@@ -354,8 +385,13 @@ public sealed partial class BlockExecution : IDisposable
         }
 
         _machine.SetTransaction(new TransactionContext(sender, price, blobHashes), tracer);
-        ExecutionResult result = _machine.Execute(
-            new Message(sender, fields.To, fields.Value, fields.Data.Memory, (long)(fields.GasLimit - intrinsic.Standard), nonce));
+        Message message = new(
+            sender, fields.To, fields.Value, fields.Data.Memory, (long)(fields.GasLimit - intrinsic.Standard), nonce);
+        if ((calls is null ? _machine.Execute(in message) : calls.Run(_machine, fields, in message)) is not { } result)
+        {
+            return null;
+        }
+
         SlowGas += (ulong)_machine.SlowGas;
 
         // Code that runs out of gas is weighed whole, so without the cap little gas could buy much weight.

@@ -27,4 +27,7 @@ public abstract record TransactionResult
     /// <summary>It cannot be part of the block: nothing of it remains.</summary>
     /// <param name="Refusal">Why.</param>
     public sealed record Refused(ExecutionRefusal Refusal) : TransactionResult;
+
+    /// <summary>Its <see cref="ICallRunner"/> has stopped it: nothing of it remains.</summary>
+    internal sealed record Stopped : TransactionResult;
 }

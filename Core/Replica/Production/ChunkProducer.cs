@@ -57,6 +57,8 @@ internal sealed class ChunkProducer(
                     continue;
                 }
 
+                plan = plan with { Chunk = plan.Chunk with { RunAside = RunAside } };
+
                 // A builder cannot go on from flashblocks of before a restart: the mempool ends such a chunk.
                 if (ordering is not null && plan.Emitted.IsEmpty)
                 {
@@ -197,7 +199,12 @@ internal sealed class ChunkProducer(
                     $"{exception.Message} (the last transaction executed was {newest.Hash})", exception);
             }
 
-            return (await turns.AskAsync(_ => ownChunks.Seal(request, plan, builder.Chunk!)), default);
+            // The wait for a slow call can use up the slot's last window. Without the flag the next slot would begin
+            // only when this one is attested, which takes as long as the call again.
+            BuildRequest sealing = builder.HasSetAside && !HasWindowAfter(request)
+                ? request with { IsLast = true }
+                : request;
+            return (await turns.AskAsync(_ => ownChunks.Seal(sealing, plan, builder.Chunk!)), default);
 
             async Task EmitAsync(FlashblockPayload payload, BuiltFlashblock built, CancellationToken token)
             {
@@ -225,6 +232,28 @@ internal sealed class ChunkProducer(
                 await publisher.EmitAsync(flashblock, token);
             }
         }
+    }
+
+    private bool HasWindowAfter(BuildRequest request) =>
+        timetable.ChooseNext(request.Slot, Math.Max(0, timetable.ChunksPerSlot - request.ChunksLeft), turns.Now)
+            is NextChunk.Build;
+
+    /// <summary>It may outlast a build that was given up, so the lane counts it: the node's files stay open.</summary>
+    private Task<bool> RunAside(Action run)
+    {
+        lane.Enter();
+        return work.RunAsync(() =>
+        {
+            try
+            {
+                run();
+                return Task.FromResult(true);
+            }
+            finally
+            {
+                lane.Leave();
+            }
+        });
     }
 
     /// <summary>Whether <see cref="BuildChunkAsync"/> has no outcome for it.</summary>

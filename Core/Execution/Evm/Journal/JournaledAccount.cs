@@ -35,6 +35,9 @@ internal sealed class JournaledAccount
 
     public bool IsTransientUsed;
 
+    /// <summary>Whether anything has asked for the account since a recording began.</summary>
+    public bool IsSeen;
+
     /// <summary>Whether the account stands in the list of dirty accounts.</summary>
     public bool IsDirty;
 
@@ -68,6 +71,7 @@ internal sealed class JournaledAccount
         CodeHash = Taken.CodeHash;
         WarmTransaction = CreatedTransaction = DestructTransaction = StoredTransaction = 0;
         IsStorageFresh = !exists;
+        IsSeen = true;
         IsDirty = IsStorageCleared = IsTransientUsed = false;
         Code = null;
         Compiled = null;

@@ -102,6 +102,7 @@ public sealed partial class JournaledState
         }
 
         _transient.Clear();
+        _compiledBefore.Clear();
         _logs.Clear();
         Refund = 0;
     }
@@ -228,6 +229,7 @@ public sealed partial class JournaledState
             JournaledAccount account = accounts[index];
             if (account.Address == address)
             {
+                account.IsSeen = true;
                 return account;
             }
 
@@ -368,7 +370,7 @@ public sealed partial class JournaledState
         entry.Value = Unsafe.BitCast<Hash256, UInt256>(account.CodeHash);
         account.CodeHash = hash;
         account.Code = code;
-        account.Compiled = null;
+        SetCompiled(account, null);
         account.Exists = true;
         if (!code.IsEmpty)
         {
