@@ -1,5 +1,7 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text.Json;
+using Cloud.Ethereum.Blocks;
 using Cloud.Ethereum.Primitives;
 using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Pool;
@@ -137,41 +139,42 @@ internal sealed class FeeMethods(ChainReader chain, RpcOptions options)
         }
 
         count = Math.Min(Math.Min(count, (ulong)options.MaxFeeHistory), newest - Math.Min(newest, view.Oldest) + 1);
-        List<BlockView> blocks = [];
+        List<BlockHeader> blocks = [];
         for (ulong number = newest - count + 1; count > 0 && number <= newest; number++)
         {
             call.Cancellation.ThrowIfCancellationRequested();
-            if (view.FindBlock(number) is { } block)
+            if (view.FindHeader(number) is { } header)
             {
-                blocks.Add(block);
+                blocks.Add(header);
             }
         }
 
-        Write(call.Result, view, blocks, percentiles);
+        Write(call, view, blocks, percentiles);
         return default;
     }
 
-    private void Write(Utf8JsonWriter writer, ReplicaView view, List<BlockView> blocks, double[] percentiles)
+    private void Write(RpcCall call, ReplicaView view, List<BlockHeader> blocks, double[] percentiles)
     {
+        Utf8JsonWriter writer = call.Result;
         writer.WriteStartObject();
         writer.WriteQuantity("oldestBlock"u8, blocks.Count > 0 ? blocks[0].Number : 0);
         writer.WriteStartArray("baseFeePerGas"u8);
-        foreach (BlockView block in blocks)
+        foreach (BlockHeader block in blocks)
         {
-            writer.WriteQuantity(block.Header.BaseFeePerGas);
+            writer.WriteQuantity(block.BaseFeePerGas);
         }
 
         if (blocks.Count > 0)
         {
-            BlockView last = blocks[^1];
-            writer.WriteQuantity(view.FindHeader(last.Number + 1)?.BaseFeePerGas ?? chain.Rules.BaseFeeAfter(last.Header));
+            BlockHeader last = blocks[^1];
+            writer.WriteQuantity(view.FindHeader(last.Number + 1)?.BaseFeePerGas ?? chain.Rules.BaseFeeAfter(last));
         }
 
         writer.WriteEndArray();
         writer.WriteStartArray("gasUsedRatio"u8);
-        foreach (BlockView block in blocks)
+        foreach (BlockHeader block in blocks)
         {
-            writer.WriteNumberValue((double)block.Header.GasUsed / Math.Max(1, block.Header.GasLimit));
+            writer.WriteNumberValue((double)block.GasUsed / Math.Max(1, block.GasLimit));
         }
 
         writer.WriteEndArray();
@@ -192,9 +195,10 @@ internal sealed class FeeMethods(ChainReader chain, RpcOptions options)
         if (percentiles.Length > 0)
         {
             writer.WriteStartArray("reward"u8);
-            foreach (BlockView block in blocks)
+            foreach (BlockHeader block in blocks)
             {
-                WriteRewards(writer, block, percentiles);
+                call.Cancellation.ThrowIfCancellationRequested();
+                WriteRewards(writer, GasByTip(view, block), block.GasUsed, percentiles);
             }
 
             writer.WriteEndArray();
@@ -203,33 +207,45 @@ internal sealed class FeeMethods(ChainReader chain, RpcOptions options)
         writer.WriteEndObject();
     }
 
-    /// <summary>Tips at percentiles of the block's gas.</summary>
-    private static void WriteRewards(Utf8JsonWriter writer, BlockView block, double[] percentiles)
+    /// <summary>The gas that has paid each tip, the lowest tip first. Most transactions pay one of a few.</summary>
+    private static KeyValuePair<UInt256, ulong>[] GasByTip(ReplicaView view, BlockHeader header)
     {
-        List<(UInt256 Tip, ulong Gas)> tips = [];
+        if (header.GasUsed == 0 || view.FindBlock(header.Number) is not { } block)
+        {
+            return [];
+        }
+
+        Dictionary<UInt256, ulong> gas = [];
         ulong before = 0;
         for (int i = 0; i < block.Transactions.Length; i++)
         {
-            ulong gas = block.Receipts[i].CumulativeGasUsed - before;
-            before = block.Receipts[i].CumulativeGasUsed;
-            UInt256 tip = UInt256.Zero;
-            _ = block.Transactions[i].Type != TransactionType.Deposit && EffectiveTip.TryGet(block.Transactions[i], block.Header.BaseFeePerGas, out tip);
-            tips.Add((tip, gas));
+            (Transaction transaction, UInt256 tip) = (block.Transactions[i], UInt256.Zero);
+            _ = transaction.Type != TransactionType.Deposit
+                && EffectiveTip.TryGet(transaction, header.BaseFeePerGas, out tip);
+            ulong after = block.Receipts[i].CumulativeGasUsed;
+            CollectionsMarshal.GetValueRefOrAddDefault(gas, tip, out _) += after - before;
+            before = after;
         }
 
-        tips.Sort((left, right) => left.Tip.CompareTo(right.Tip));
+        return [.. gas.OrderBy(static one => one.Key)];
+    }
+
+    /// <summary>Tips at percentiles of the block's gas.</summary>
+    private static void WriteRewards(
+        Utf8JsonWriter writer, KeyValuePair<UInt256, ulong>[] tips, ulong gasUsed, double[] percentiles)
+    {
         writer.WriteStartArray();
         int at = 0;
-        ulong sum = tips.Count > 0 ? tips[0].Gas : 0;
+        ulong sum = tips.Length > 0 ? tips[0].Value : 0;
         foreach (double percentile in percentiles)
         {
-            ulong threshold = (ulong)(before * percentile / 100);
-            while (at < tips.Count - 1 && sum < threshold)
+            ulong threshold = (ulong)(gasUsed * percentile / 100);
+            while (at < tips.Length - 1 && sum < threshold)
             {
-                sum += tips[++at].Gas;
+                sum += tips[++at].Value;
             }
 
-            writer.WriteQuantity(tips.Count > 0 ? tips[at].Tip : UInt256.Zero);
+            writer.WriteQuantity(tips.Length > 0 ? tips[at].Key : UInt256.Zero);
         }
 
         writer.WriteEndArray();
