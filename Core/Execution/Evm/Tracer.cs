@@ -35,6 +35,16 @@ public abstract class Tracer
     {
     }
 
+    /// <summary>An instruction names an account. This and the next need no steps.</summary>
+    internal virtual void OnAccount(in Address address)
+    {
+    }
+
+    /// <summary>SLOAD or SSTORE names a slot.</summary>
+    internal virtual void OnSlot(in Address contract, in UInt256 key)
+    {
+    }
+
     /// <summary>SELFDESTRUCT moves a balance.</summary>
     /// <param name="contract">From.</param>
     /// <param name="beneficiary">To.</param>

@@ -152,6 +152,7 @@ public sealed unsafe partial class VirtualMachine
     private JournaledAccount AccessAccount(in UInt256 word, ref long gas)
     {
         JournaledAccount account = _state.GetAccount(Words.ToAddress(word));
+        _tracer?.OnAccount(in account.Address);
         if (_state.WarmUp(account) && !_precompiles.Contains(word))
         {
             gas -= GasSchedule.ColdAccountAccess - GasSchedule.WarmAccess;
@@ -261,6 +262,7 @@ public sealed unsafe partial class VirtualMachine
     private long SLoad(Frame frame, UInt256* sp, long gas)
     {
         JournaledAccount account = frame.Account;
+        _tracer?.OnSlot(in account.Address, in sp[-1]);
         int index = _state.WarmSlot(account, sp[-1], out bool wasCold);
         sp[-1] = account.Slots[index].Current;
         return wasCold ? Charge(gas, GasSchedule.ColdStorageAccess - GasSchedule.WarmAccess) : gas;
@@ -280,6 +282,7 @@ public sealed unsafe partial class VirtualMachine
         }
 
         JournaledAccount account = frame.Account;
+        _tracer?.OnSlot(in account.Address, in sp[-1]);
         int index = _state.WarmSlot(account, sp[-1], out bool wasCold);
         ref readonly StorageSlot slot = ref account.Slots[index];
         UInt256 value = sp[-2];
@@ -376,6 +379,7 @@ public sealed unsafe partial class VirtualMachine
 
         JournaledAccount account = frame.Account;
         JournaledAccount beneficiary = _state.GetAccount(Words.ToAddress(sp[-1]));
+        _tracer?.OnAccount(in beneficiary.Address);
         if (_state.WarmUp(beneficiary) && !_precompiles.Contains(sp[-1]))
         {
             gas -= GasSchedule.ColdAccountAccess;

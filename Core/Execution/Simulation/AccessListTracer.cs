@@ -28,45 +28,20 @@ internal sealed class AccessListTracer : Tracer
         HasGrown = false;
     }
 
-    public override bool WantsSteps => true;
-
     /// <summary>Whether something was touched that was not known before.</summary>
     public bool HasGrown { get; private set; }
 
     public ImmutableArray<AccessListEntry> ToList() => [.. _addresses.Select(address => new AccessListEntry(address, [.. _slots[address]]))];
 
-    public override void OnStep(in StepInfo step)
+    internal override void OnAccount(in Address address)
     {
-        ReadOnlySpan<UInt256> stack = step.Stack;
-        switch (step.Opcode)
-        {
-            case Opcode.SLoad or Opcode.SStore when stack.Length >= 1:
-                Span<byte> key = stackalloc byte[UInt256.Length];
-                stack[^1].WriteBigEndian(key);
-                Hash256 slot = new(key);
-                Add(step.Contract, in slot);
-                break;
-            case Opcode.Balance or Opcode.ExtCodeCopy or Opcode.ExtCodeHash or Opcode.ExtCodeSize or Opcode.SelfDestruct when stack.Length >= 1:
-                Touch(in stack[^1]);
-                break;
-            case Opcode.Call or Opcode.CallCode or Opcode.DelegateCall or Opcode.StaticCall when stack.Length >= 5:
-                Touch(in stack[^2]);
-                break;
-            default:
-                break;
-        }
-    }
-
-    private void Touch(in UInt256 word)
-    {
-        Span<byte> bytes = stackalloc byte[UInt256.Length];
-        word.WriteBigEndian(bytes);
-        Address address = new(bytes[^Address.Length..]);
         if (!_isWarm(address))
         {
             Add(address);
         }
     }
+
+    internal override void OnSlot(in Address contract, in UInt256 key) => Add(contract, Words.ToHash(key));
 
     private void Add(Address address)
     {
