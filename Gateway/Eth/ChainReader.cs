@@ -17,10 +17,13 @@ internal sealed class ChainReader
 {
     /// <summary>Makes a reader.</summary>
     /// <param name="node">The node.</param>
-    public ChainReader(ReplicaNode node) => Node = node;
+    public ChainReader(ReplicaNode node) => (Node, Replayed) = (node, new ReplayedParts(node.Memory.OpenHistory()));
 
     /// <summary>The node.</summary>
     public ReplicaNode Node { get; }
+
+    /// <summary>Where the trace of a transaction can begin.</summary>
+    public ReplayedParts Replayed { get; }
 
     /// <summary>The rollup.</summary>
     public GenesisConfig Genesis => Node.Genesis;

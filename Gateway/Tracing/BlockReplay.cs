@@ -83,11 +83,13 @@ internal sealed class BlockReplay(
         Scene scene = SceneOf(block, parent);
         RecordedReads reads = new(parent, scene.Block);
         scene = scene with { State = reads, Block = scene.Block with { BlockHashes = reads } };
-        Execute(block, block.Transactions.Length, scene);
+        Begin(block, 0, scene);
+        Execute(block, 0, block.Transactions.Length);
         return reads;
     }
 
-    /// <summary>Executes a block's first transactions. The scene has the state before the block.</summary>
+    /// <summary>Executes a block's first transactions, as far as no earlier request has.</summary>
+    /// <remarks>The scene's state lacks only the changes that the runner has not given yet.</remarks>
     private RpcError? Open(BlockView block, int count, out Scene scene)
     {
         scene = null!;
@@ -96,19 +98,46 @@ internal sealed class BlockReplay(
             return PrunedErrors.OfState(view, block.Number - 1);
         }
 
-        scene = SceneOf(block, state);
-        Execute(block, count, scene);
+        int length = ReplayedParts.LengthIn(block.Transactions.Length);
+        List<StateChanges> parts = [.. chain.Replayed.Of(block.Hash).Take(count / length)];
+        int known = parts.Count;
+        Begin(block, known * length, SceneOf(block, After(state, parts)));
+        while (parts.Count < count / length)
+        {
+            Execute(block, parts.Count * length, (parts.Count + 1) * length);
+            parts.Add(execution.TakeChanges());
+        }
+
+        if (parts.Count > known)
+        {
+            chain.Replayed.Keep(block.Hash, [.. parts]);
+        }
+
+        Execute(block, parts.Count * length, count);
+        scene = SceneOf(block, After(state, parts));
         return null;
     }
+
+    private static IStateReader After(IStateReader state, List<StateChanges> parts) =>
+        parts.Aggregate(state, static (below, part) => new OverlaidState(below, part));
 
     private Scene SceneOf(BlockView block, IStateReader state) => new(
         block.Header, state, chain.ContextOf(block.Header, view), chain.Rules.Chain.RulesAt(block.Header.Timestamp));
 
-    private void Execute(BlockView block, int count, Scene scene)
+    /// <summary>Opens the block after its first transactions. The scene has the state after those.</summary>
+    private void Begin(BlockView block, int done, Scene scene)
     {
-        execution.Open(scene.State, scene.Rules, scene.Block);
-        execution.RunSystemCalls(block.Header.ParentHash, block.Header.ParentBeaconBlockRoot);
-        for (int i = 0; i < count; i++)
+        ulong gasUsed = done == 0 ? 0 : block.Receipts[done - 1].CumulativeGasUsed;
+        execution.Open(scene.State, scene.Rules, scene.Block, gasUsed);
+        if (done == 0)
+        {
+            execution.RunSystemCalls(block.Header.ParentHash, block.Header.ParentBeaconBlockRoot);
+        }
+    }
+
+    private void Execute(BlockView block, int from, int to)
+    {
+        for (int i = from; i < to; i++)
         {
             cancellationToken.ThrowIfCancellationRequested();
             execution.Execute(block.Transactions[i]);
