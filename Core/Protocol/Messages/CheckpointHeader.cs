@@ -81,6 +81,9 @@ public sealed record CheckpointHeader
     /// <summary>How many chunks.</summary>
     public uint Chunks { get; }
 
+    /// <summary>Number of the last chunk's block.</summary>
+    internal ulong LastBlock => FirstBlock + Chunks - 1;
+
     /// <summary>Keccak-256 of the chunks' hashes in order.</summary>
     public Hash256 ChunksHash { get; }
 

@@ -228,7 +228,7 @@ internal sealed class BlockTree
     private ParkedChunk Release(ExecutedBlock block)
     {
         ChunkProposal outline = ParkedChunk.Listing(block.Proposal!, []);
-        ChunkCertificate? certificate = Tips.Release(new ChainChunk(outline.Header, block.Id));
+        ChunkCertificate? certificate = Tips.Tree.Release(new ChainChunk(outline.Header, block.Id));
         return new ParkedChunk(outline, block.Proposal!.Header.Hash, block.Id, block.Transactions.Length, certificate);
     }
 

@@ -14,7 +14,7 @@ namespace Cloud.Replica.Head;
 internal sealed class CommittedTip(BlockTree tree, NodeJournal journal)
 {
     /// <summary>Null where the rollup has no such tip.</summary>
-    internal BlockId? Block { get; private set; } = tree.Tips.PostsLate ? tree.Tips.Committed : null;
+    internal BlockId? Block { get; private set; } = tree.Tips.L1.PostsLate ? tree.Tips.Committed : null;
 
     /// <summary>The chain starts again at a settled block.</summary>
     internal void Restart() => Block = Block is null ? null : tree.Tips.Committed;
@@ -33,7 +33,7 @@ internal sealed class CommittedTip(BlockTree tree, NodeJournal journal)
         if (Block is { } from && tree.Tips.Committed is { } to && to.Number > from.Number)
         {
             ViewCertificate? commits = tree.Tips.Final;
-            Move(new(from, to, commits, commits is null ? [] : [.. tree.Tips.Lineage(commits.Proposal.Head)
+            Move(new(from, to, commits, commits is null ? [] : [.. tree.Tips.Checkpoints.Lineage(commits.Proposal.Head)
                 .TakeWhile(header => header.FirstBlock + header.Chunks > from.Number + 1)]), now);
         }
 

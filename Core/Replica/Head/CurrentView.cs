@@ -38,13 +38,13 @@ internal sealed class CurrentView(IChainStorage storage, BlockTree tree, Pending
                 open,
                 tree.Tips.Tips,
                 tree.Tips.Landed.Count > 0 ? tree.Tips.Landed[^1].Number : tree.Tips.Restart.Checkpoint,
-                tree.Tips.L1Head,
+                tree.Tips.L1.Head,
                 journal.LastSequence,
                 IsDegraded)
             {
                 Committed = Committed.Block,
-                Views = tree.Tips.Views,
-                NeededFrom = tree.Tips.NeededFrom,
+                Views = tree.Tips.Checkpoints.Views,
+                NeededFrom = tree.Tips.Checkpoints.NeededFrom,
                 Locks = tree.Tips.Backlog,
                 LastBeforeGap = tree.Tips.LastBeforeGap,
                 Parked = tree.Parked,

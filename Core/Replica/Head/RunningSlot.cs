@@ -58,7 +58,7 @@ internal sealed class RunningSlot(BlockTree tree, PendingChunks pending, Consens
     /// <summary>Whether an open chunk can still be completed, so that no later slot may replace it.</summary>
     internal bool HasTime(ulong slot, uint chunk, DateTimeOffset now) =>
         now <= timetable.BetweenOperators.ReceiveDeadline(slot) && pending.Find(slot, chunk)?.IsBroken != true
-        && !tree.Tips.IsOver(slot) && !(tree.Tips.Views.Newest?.View.Slot > slot);
+        && !tree.Tips.IsOver(slot) && !(tree.Tips.Checkpoints.Views.Newest?.View.Slot > slot);
 
     /// <summary>Whether attestations would turn the chain to a rival of an earlier slot's chunk.</summary>
     internal bool Refuses(ChunkCertificate attested, DateTimeOffset now) => HasOvertaken(attested.Slot, now)
@@ -67,15 +67,16 @@ internal sealed class RunningSlot(BlockTree tree, PendingChunks pending, Consens
     /// <summary>Whether votes would end an earlier slot at another block than the one that is built on.</summary>
     internal bool Refuses(ViewCertificate votes, DateTimeOffset now)
     {
-        if (votes.IsCommit || tree.Tips.Views.Newest?.View >= votes.View || !HasOvertaken(votes.View.Slot, now))
+        if (votes.IsCommit || tree.Tips.Checkpoints.Views.Newest?.View >= votes.View
+            || !HasOvertaken(votes.View.Slot, now))
         {
             return false;
         }
 
-        Hash256 end = tree.Tips.FindLastBlock(votes.Proposal) ?? default;
+        Hash256 end = tree.Tips.Checkpoints.FindLastBlock(votes.Proposal) ?? default;
         return votes.Proposal.IsLast
             ? end != FindEndBefore(votes.View.Slot + 1)
-            : !tree.Tips.IsAncestor(end, tree.Head.Hash) && !IsBuiltOn(end, votes.View.Slot);
+            : !tree.Tips.Tree.IsAncestor(end, tree.Head.Hash) && !IsBuiltOn(end, votes.View.Slot);
     }
 
     /// <summary>Whether a later slot's flashblocks stand on a block that only lacks its seal.</summary>
@@ -95,7 +96,7 @@ internal sealed class RunningSlot(BlockTree tree, PendingChunks pending, Consens
                 || !(pending.HasBegun(slot) || tree.Chain.Any(block => block.Slot == slot)));
 
         bool IsRunning(ulong later) => later > slot && now <= timetable.BetweenOperators.SyncedDeadline(later)
-            && !(tree.Tips.Views.Newest?.View.Slot >= later);
+            && !(tree.Tips.Checkpoints.Views.Newest?.View.Slot >= later);
     }
 
     /// <summary>The block on which the slots from one on stand here, or else the head.</summary>

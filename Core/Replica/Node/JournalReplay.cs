@@ -50,7 +50,7 @@ internal sealed class JournalReplay(
         journal.Replay(Handle, turns.RunAfterwards);
 
         // Blocks are stored after the records that settle or park them, so only damage leaves the journal behind.
-        ulong covered = Math.Max(tree.Tips.Tips.Checkpointed.Number, tree.Tips.Ground.Number);
+        ulong covered = Math.Max(tree.Tips.Tips.Checkpointed.Number, tree.Tips.Tree.Ground.Block.Number);
         if (isWhole && !(_hasBase && covered >= tree.Chain[0].Number))
         {
             throw new StorageException(

@@ -154,7 +154,7 @@ internal sealed class ReplicaDriver(
         if (step.Outcome is ChainOutcome.Accepted)
         {
             _journal.Record(new NodeRecord.Agreed(now, certificate));
-            foreach (CheckpointHeader closed in _tree.Tips.Closed)
+            foreach (CheckpointHeader closed in _tree.Tips.Checkpoints.Closed)
             {
                 Note(new CheckpointProposal(genesis.Context, closed, default), now);
             }
@@ -181,7 +181,7 @@ internal sealed class ReplicaDriver(
             .Where(block => block.Number > _tree.Tips.Bound.Number && block.Slot is { } slot
                 && at > timetable.Deadlines(slot).Orphaned
                 && !(checkpoints.Find(slot) is { } proposed
-                    && _tree.Tips.IsAncestor(block.Hash, proposed.Header.BlockHash)))
+                    && _tree.Tips.Tree.IsAncestor(block.Hash, proposed.Header.BlockHash)))
             .OrderBy(static block => block.Number).Select(static block => block.Hash),
     ];
 
@@ -233,7 +233,7 @@ internal sealed class ReplicaDriver(
         }
 
         engine.Apply(step.Effects, now);
-        if (!_journal.IsReplaying && _tree.Tips.FindDisplaced(FindFirstChunk) is { } displaced)
+        if (!_journal.IsReplaying && _tree.Tips.Checkpoints.FindDisplaced(FindFirstChunk) is { } displaced)
         {
             HandleDisplaced(displaced, now);
         }
@@ -245,7 +245,7 @@ internal sealed class ReplicaDriver(
 
     internal bool RecallInbox(L1Update.Block head, DateTimeOffset now)
     {
-        if (engine.NewestInbox is not null || _tree.Tips.L1Head != head.Id || !inbox.Take(head))
+        if (engine.NewestInbox is not null || _tree.Tips.L1.Head != head.Id || !inbox.Take(head))
         {
             return false;
         }
@@ -270,7 +270,7 @@ internal sealed class ReplicaDriver(
 
     /// <summary>The last checkpoint on L1, for who builds on it.</summary>
     internal CheckpointHeader? FindAwaitingDeposit(Inbox inbox) =>
-        _tree.Tips.FindAwaitingDeposit(inbox, FindFirstChunk);
+        _tree.Tips.Checkpoints.FindAwaitingDeposit(inbox, FindFirstChunk);
 
     internal L1Tip FindL1Tip()
     {

@@ -13,12 +13,14 @@ public sealed partial class ReplicaNode
 {
     /// <summary>Finds how far the node has the locks of the backlog.</summary>
     /// <returns>Null while the node lacks a checkpoint that L1 has.</returns>
-    public Task<LockCoverage?> FindLockCoverageAsync() => _turns.AskAsync(_ => _tree.Tips.FindLockCoverage());
+    public Task<LockCoverage?> FindLockCoverageAsync() =>
+        _turns.AskAsync(_ => _tree.Tips.Checkpoints.FindLockCoverage());
 
     /// <summary>Finds the lock of a slot that is not settled, also if the node lacks its blocks.</summary>
     /// <param name="slot">The slot.</param>
     /// <returns>Null if it is not here.</returns>
-    public Task<LockCertificate?> FindLockAsync(ulong slot) => _turns.AskAsync(_ => _tree.Tips.FindLock(slot));
+    public Task<LockCertificate?> FindLockAsync(ulong slot) =>
+        _turns.AskAsync(_ => _tree.Tips.Checkpoints.FindLock(slot));
 
     /// <summary>Gives back the inbox after a start without L1. The journal does not keep it.</summary>
     /// <param name="head">The newest L1 block on disk. It has no effect unless the journal ends with it too.</param>

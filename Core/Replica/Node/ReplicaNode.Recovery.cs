@@ -126,7 +126,7 @@ public sealed partial class ReplicaNode
     /// <summary>How far the node has followed L1.</summary>
     /// <returns>The newest L1 block that it has handled, and whether it lacks the blocks of a checkpoint.</returns>
     public Task<(ulong L1Block, bool LacksCheckpoint)> FindL1ProgressAsync() =>
-        _turns.AskAsync(_ => (_tree.Tips.L1Head?.Number ?? 0, _tree.Tips.IsBehindL1));
+        _turns.AskAsync(_ => (_tree.Tips.L1.Head?.Number ?? 0, _tree.Tips.IsBehindL1));
 
     async Task IImportingReplica.FollowL1Async(L1Update update, CancellationToken cancellationToken)
     {
@@ -140,7 +140,7 @@ public sealed partial class ReplicaNode
             await UntilOrStillAsync(IsNear, cancellationToken);
         }
 
-        bool IsNear() => _tree.Tips.ProvenAhead <= MaxProvenAhead;
+        bool IsNear() => _tree.Tips.L1.ProvenAhead <= MaxProvenAhead;
     }
 
     /// <summary>Once the node has L1's chain, takes the certificates and chunks above it from an old journal.</summary>
@@ -148,7 +148,7 @@ public sealed partial class ReplicaNode
     internal async Task<ulong> RestoreAsync(
         ulong l1Head, List<NodeRecord> salvaged, CancellationToken cancellationToken)
     {
-        await UntilAsync(_ => _tree.Tips.L1Head?.Number >= l1Head && !_tree.Tips.IsBehindL1, cancellationToken);
+        await UntilAsync(_ => _tree.Tips.L1.Head?.Number >= l1Head && !_tree.Tips.IsBehindL1, cancellationToken);
         return await _turns.AskAsync(now =>
         {
             foreach (NodeRecord.Voided voided in salvaged.OfType<NodeRecord.Voided>()
@@ -219,7 +219,7 @@ public sealed partial class ReplicaNode
             // Also those on L1: until they settle, a lock on top of them counts only through theirs.
             _ = _driver.HandleLock(locked, null, now);
             CheckpointHeader header = locked.Checkpoint;
-            if (header.Parent != tip || _tree.Tips.IsRuledOut(header.Hash))
+            if (header.Parent != tip || _tree.Tips.Checkpoints.IsRuledOut(header.Hash))
             {
                 continue;
             }

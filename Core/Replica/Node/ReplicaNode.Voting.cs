@@ -73,7 +73,7 @@ public sealed partial class ReplicaNode
         [
             .. proposals.Where(proposal => FindFault(proposal, overdueBefore) is null)
                 .Select(static proposal => proposal.Hash),
-            .. closed.Where(header => _tree.Tips.FindLastBlock(header.Parent) is { } below
+            .. closed.Where(header => _tree.Tips.Checkpoints.FindLastBlock(header.Parent) is { } below
                     && _checkpoints.Check(header, below) is CheckpointCheck.Valid)
                 .Select(static header => header.Hash),
         ]);
@@ -85,14 +85,14 @@ public sealed partial class ReplicaNode
     private string? FindFault(Proposal proposal, ulong overdueBefore)
     {
         // A verdict stays, so it waits for the proposal whose chunks this one must keep.
-        Proposal? previous = proposal.Previous is { } view ? _tree.Tips.Views.Find(view)?.Proposal : null;
+        Proposal? previous = proposal.Previous is { } view ? _tree.Tips.Checkpoints.Views.Find(view)?.Proposal : null;
         if (previous is null && proposal.Previous is not null)
         {
             return "the proposal that it extends has no certificate here";
         }
 
         CheckpointHeader? shorter = previous?.Checkpoints.LastOrDefault();
-        Hash256? below = _tree.Tips.FindLastBlock(proposal.Base);
+        Hash256? below = _tree.Tips.Checkpoints.FindLastBlock(proposal.Base);
         foreach (CheckpointHeader header in proposal.Checkpoints)
         {
             if (FindFault(header, below, shorter?.Slot == header.Slot ? shorter : null) is { } fault)
@@ -112,7 +112,7 @@ public sealed partial class ReplicaNode
             CheckpointCheck.Invalid invalid => $"its checkpoint is wrong ({invalid.Fault})",
             not CheckpointCheck.Valid => "its chunks, or the checkpoint below them, are not executed here",
             _ when _tree.Tips.IsOverForGood(header.Slot) => "it adds to a slot that is over",
-            _ when shorter is not null => _tree.Tips.IsAncestor(shorter.BlockHash, header.BlockHash)
+            _ when shorter is not null => _tree.Tips.Tree.IsAncestor(shorter.BlockHash, header.BlockHash)
                 ? null
                 : "it replaces a certified chunk",
             _ when CountUnlockedBefore(header) > OwnChunks.MaxUnlockedSlots => "too many slots below it lack a lock",
@@ -126,10 +126,10 @@ public sealed partial class ReplicaNode
     // Rule 4: until a slot's sync deadline, no proposal may leave out what the node shows of that slot.
     private bool Conflicts(Proposal proposal, ulong overdueBefore)
     {
-        Hash256 head = _tree.Tips.FindLastBlock(proposal) ?? default;
+        Hash256 head = _tree.Tips.Checkpoints.FindLastBlock(proposal) ?? default;
         return _tree.Chain.Any(block => block is { Proposal.Header: var chunk }
                 && block.Number > _tree.Tips.Bound.Number && IsDecided(chunk.Slot, chunk.Index)
-                && !_tree.Tips.IsAncestor(block.Hash, head))
+                && !_tree.Tips.Tree.IsAncestor(block.Hash, head))
             || _pending.Above(_tree.Head.Hash).Any(block => IsDecided(block.Slot, block.Chunk));
 
         bool IsDecided(ulong slot, uint index) =>

@@ -329,13 +329,15 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
     }
 
     /// <summary>Whether a block stands on another, or is it; for <see cref="AttestationDuty"/>. False also where one of them is not in memory.</summary>
-    public Task<bool> StandsOnAsync(Hash256 ancestor, Hash256 descendant) => _turns.AskAsync(_ => _tree.Tips.IsAncestor(in ancestor, in descendant));
+    public Task<bool> StandsOnAsync(Hash256 ancestor, Hash256 descendant) =>
+        _turns.AskAsync(_ => _tree.Tips.Tree.IsAncestor(in ancestor, in descendant));
 
     /// <summary>Whether a block that a member has signed is neither on L1 nor given up, and whether another one is on one chain with it. One question, since each waits for the disk.</summary>
     public Task<(bool IsOpen, bool Agrees)> CompareAsync(Hash256 own, Hash256 other) => _turns.AskAsync(_ =>
     {
-        ChainTips chain = _tree.Tips;
-        return (chain.IsAncestor(in own, chain.Tips.Proposed.Hash) && !chain.IsAncestor(in own, chain.Tips.Checkpointed.Hash), chain.IsAncestor(in own, in other) || chain.IsAncestor(in other, in own));
+        (ChunkTree tree, TipSet tips) = (_tree.Tips.Tree, _tree.Tips.Tips);
+        return (tree.IsAncestor(in own, tips.Proposed.Hash) && !tree.IsAncestor(in own, tips.Checkpointed.Hash),
+            tree.IsAncestor(in own, in other) || tree.IsAncestor(in other, in own));
     });
 
     /// <summary>The last checkpoint on L1 with good attestations, and whether others stand above it.</summary>

@@ -31,7 +31,7 @@ internal sealed class JournalCompaction(
         // A busy chain needs more than compactAfter records by itself, and each compaction reads all of them.
         if (journal.IsReplaying
             || journal.Length - journal.Kept <= Math.Max(compactAfter, journal.Kept / 2)
-            || tree.Tips.Ground != tree.Chain[0].Id)
+            || tree.Tips.Tree.Ground.Block != tree.Chain[0].Id)
         {
             return;
         }
@@ -100,7 +100,7 @@ internal sealed class JournalCompaction(
             NodeRecord.BatchCertified certified => batches?.Find(certified.Certificate.Header.Hash).Batch is not null,
             NodeRecord.BatchReleased released => batches?.Find(released.Batch).Batch is not null,
             NodeRecord.Agreed { Certificate: var agreed } =>
-                tree.Tips.Views.Find(agreed.View)?.IsCommit == agreed.IsCommit,
+                tree.Tips.Checkpoints.Views.Find(agreed.View)?.IsCommit == agreed.IsCommit,
             NodeRecord.Locked held => !(held.Certificate.Checkpoint.Slot <= start.Slot),
             NodeRecord.Voided voided => !(voided.Checkpoint.Slot <= start.Slot),
             NodeRecord.Displaced displaced => !(displaced.Reason.Slot <= start.Slot),

@@ -59,7 +59,7 @@ public sealed class AgreedChainTests
         _d.Agree(Own(2), isCommit: true);
 
         Assert.Equal(_one[1].Block, _d.Tips.Committed);
-        Assert.Equal((false, adopted == 3), (_d.Tips.IsRuledOut(First(2).Hash), _d.Tips.IsRuledOut(First(3).Hash)));
+        Assert.Equal((false, adopted == 3), (_d.Tips.Checkpoints.IsRuledOut(First(2).Hash), _d.Tips.Checkpoints.IsRuledOut(First(3).Hash)));
     }
 
     [Theory]
@@ -74,7 +74,7 @@ public sealed class AgreedChainTests
         CheckpointHeader header = d.Close([first]);
         d.Lock(header);
         Assert.Equal((shown, first.Block), (d.Tips.Tips.Locked.Number, d.Tips.Committed));
-        Assert.Equal(header, Assert.Single(d.Tips.Unpublished).Checkpoint);
+        Assert.Equal(header, Assert.Single(d.Tips.Backlog).Checkpoint);
 
         ChainChunk second = d.Slot(slot + 1, 1, first)[0];
         d.Execute(second);
@@ -114,7 +114,7 @@ public sealed class AgreedChainTests
 
         Assert.Equal((two[0].Block, two[0].Block), (_d.Tips.Tips.Proposed, _d.Tips.Committed));
         Assert.Equal(_one.Skip(adopted), _d.Pruned.SelectMany(static pruned => pruned.Chunks));
-        Assert.Equal([First(adopted)], _d.Tips.Closed);
+        Assert.Equal([First(adopted)], _d.Tips.Checkpoints.Closed);
     }
 
     [Fact]
@@ -201,7 +201,7 @@ public sealed class AgreedChainTests
         _d.Execute(again.AsSpan());
         CheckpointHeader header = _d.Close(again.AsSpan());
         Assert.Equal(again[0].Block, _d.Tips.Committed);
-        Assert.Equal([header], _d.Tips.Closed);
+        Assert.Equal([header], _d.Tips.Checkpoints.Closed);
     }
 
     [Fact]
@@ -276,10 +276,10 @@ public sealed class AgreedChainTests
     public void What_a_certified_restart_gives_up_is_no_longer_signed_off()
     {
         CheckpointHeader header = _d.Close(_one.AsSpan());
-        Assert.Equal([header], _d.Tips.Closed);
+        Assert.Equal([header], _d.Tips.Checkpoints.Closed);
 
         _d.Pass(2, head: default, isCommit: false);
-        Assert.Empty(_d.Tips.Closed);
+        Assert.Empty(_d.Tips.Checkpoints.Closed);
     }
 
     [Fact]
@@ -306,7 +306,7 @@ public sealed class AgreedChainTests
 
         _d.Pass(5);
         Assert.Equal(0UL, _d.Tips.Tips.Proposed.Number);
-        Assert.Empty(_d.Tips.Unpublished);
+        Assert.Empty(_d.Tips.Backlog);
         Assert.Equal(
             new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver),
             _d.Apply(tips => tips.Locked(_d.Rollup.Lock(First(3)))));
@@ -328,7 +328,7 @@ public sealed class AgreedChainTests
         _d.Execute(two.AsSpan());
         _d.Lock(_d.Close(two.AsSpan(), First(3).Hash));
 
-        Assert.Equal(new ViewId(2, 0), Assert.Single(_d.Tips.Views.All).View);
+        Assert.Equal(new ViewId(2, 0), Assert.Single(_d.Tips.Checkpoints.Views.All).View);
         Assert.Equal(
             new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver),
             _d.Apply(tips => tips.Agreed(_d.Rollup.Certify(Own(1)))));
@@ -343,12 +343,12 @@ public sealed class AgreedChainTests
             _d.Pass(slot, header.Hash);
         }
 
-        Assert.Equal((5 * (int)VotingRules.Patience) - 1, _d.Tips.Views.All.Count());
-        Assert.Equal([header], _d.Tips.Closed);
+        Assert.Equal((5 * (int)VotingRules.Patience) - 1, _d.Tips.Checkpoints.Views.All.Count());
+        Assert.Equal([header], _d.Tips.Checkpoints.Closed);
 
         // What has expired is forgotten.
         _d.L1(5 * VotingRules.Patience * SlotSeconds);
-        Assert.InRange(_d.Tips.Views.All.Count(), 1, (int)VotingRules.Patience);
+        Assert.InRange(_d.Tips.Checkpoints.Views.All.Count(), 1, (int)VotingRules.Patience);
     }
 
     private CheckpointHeader First(int chunks) => _d.Checkpoint(_one.AsSpan()[..chunks]);

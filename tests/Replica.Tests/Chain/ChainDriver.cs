@@ -119,7 +119,7 @@ internal sealed class ChainDriver
         Assert.True(tips.Checkpointed.Number <= tips.Attested.Number, "checkpointed <= attested");
         Assert.True(tips.Attested.Number <= tips.Proposed.Number, "attested <= proposed");
         BlockId below = Tips.Floor;
-        foreach (ChainChunk chunk in Tips.Chunks)
+        foreach (ChainChunk chunk in Tips.ChunksAbove(0))
         {
             Assert.Equal(below.Number + 1, chunk.Block.Number);
             Assert.Equal(below.Hash, chunk.Header.Block.ParentHash);
@@ -131,7 +131,7 @@ internal sealed class ChainDriver
         {
             if (tips[tip].Number > Tips.Floor.Number)
             {
-                Assert.Contains(Tips.Chunks, chunk => chunk.Block == tips[tip]);
+                Assert.Contains(Tips.ChunksAbove(0), chunk => chunk.Block == tips[tip]);
             }
         }
     }

@@ -22,7 +22,7 @@ public sealed class ChainTipsTests
         _d.L1(36, ChainDriver.Landed(1, header));
         L1BlockRef proven = _d.L1(48, new RollupChange.EpochProven(1));
         _d.Apply(tips => tips.Observe(new L1Update.Finalized(proven) { HasVetoes = true }));
-        Assert.Equal((0UL, chunks[2].Block, 0), (_d.Tips.Tips.Finalized.Number, _d.Tips.Tips.Proven, _d.Tips.Count));
+        Assert.Equal((0UL, chunks[2].Block, 0), (_d.Tips.Tips.Finalized.Number, _d.Tips.Tips.Proven, _d.Tips.Tree.Count));
 
         foreach (ChainTips tips in (ChainTips[])[new(_d.Rollup.Timetable, _d.Tips.Restart), _d.Tips])
         {
@@ -58,7 +58,7 @@ public sealed class ChainTipsTests
         CheckpointHeader header = _d.Close(chunks.AsSpan());
         _d.Lock(header);
         Assert.Equal(chunks[2].Block, _d.Tips.Tips.Locked);
-        Assert.Equal(header, Assert.Single(_d.Tips.Unpublished).Checkpoint);
+        Assert.Equal(header, Assert.Single(_d.Tips.Backlog).Checkpoint);
         L1BlockRef landed = _d.L1(36, ChainDriver.Landed(1, header));
         Assert.Equal(chunks[2].Block, _d.Tips.Tips.Checkpointed);
         L1BlockRef proven = _d.L1(48, new RollupChange.EpochProven(1));
@@ -76,7 +76,7 @@ public sealed class ChainTipsTests
         }
 
         Assert.Equal(chunks, _d.Effects.OfType<ChainEffect.Settled>().SelectMany(effect => effect.Chunks));
-        Assert.Equal(0, _d.Tips.Count);
+        Assert.Equal(0, _d.Tips.Tree.Count);
         Assert.Empty(_d.Pruned);
     }
 
@@ -196,7 +196,7 @@ public sealed class ChainTipsTests
         Assert.Equal(posted[1].Block, _d.Tips.Tips.Checkpointed);
         Assert.Equal(gossip, _d.Pruned.SelectMany(pruned => pruned.Chunks).OrderBy(chunk => chunk.Index));
         Assert.All(_d.Pruned, pruned => Assert.Equal(new BreakReason.L1Mismatch(1, header.Hash, block), pruned.Reason));
-        Assert.Equal(2, _d.Tips.Count);
+        Assert.Equal(2, _d.Tips.Tree.Count);
     }
 
     [Fact]
@@ -290,11 +290,11 @@ public sealed class ChainTipsTests
         Assert.Equal((one[1].Block, one[1].Block), (_d.Tips.Tips.Locked, _d.Tips.Tips.Attested));
         _d.L1(24);
         _d.L1(36, ChainDriver.Landed(1, header));
-        Assert.Empty(_d.Tips.Unpublished);
+        Assert.Empty(_d.Tips.Backlog);
         _d.Reorg(1);
         Assert.Equal(Tip.Checkpointed, Assert.Single(_d.Effects.OfType<ChainEffect.FellBack>()).Lost);
         Assert.Equal(one[1].Block, _d.Tips.Tips.Locked);
-        Assert.Equal(header, Assert.Single(_d.Tips.Unpublished).Checkpoint);
+        Assert.Equal(header, Assert.Single(_d.Tips.Backlog).Checkpoint);
     }
 
     [Fact]
@@ -508,7 +508,7 @@ public sealed class ChainTipsTests
         Assert.Equal(new ChainEffect.RebuildNeeded(first), driver.Effects[^1]);
         Assert.IsType<ChainOutcome.ContradictsL1>(driver.Apply(tips => tips.Observe(new L1Update.Reorged(new L1BlockRef(99, TestRollup.Digest("deep"))))));
         Assert.Equal(new ChainEffect.RebuildNeeded(first), driver.Effects[^1]);
-        Assert.Equal(third, driver.Tips.L1Head);
+        Assert.Equal(third, driver.Tips.L1.Head);
         Assert.Equal(new ChainOutcome.Ignored(ChainIgnoreReason.Duplicate), driver.Apply(tips => tips.Observe(new L1Update.Block(third, default, driver.Now, []))));
         driver.L1(36, ChainDriver.Landed(2, driver.Checkpoint(driver.Slot(1, 1).AsSpan())));
         Assert.IsType<ChainEffect.RebuildNeeded>(driver.Effects[^1]);

@@ -27,7 +27,7 @@ public sealed class HeldCheckpointTests
         Assert.Equal(one[1].Block, _d.Tips.Tips.Proposed);
         Assert.Equal(one[1].Block, _d.Tips.Tips.Locked);
         Assert.Equal(2UL, Assert.IsType<BreakReason.CheckpointMissing>(Assert.Single(_d.Pruned).Reason).Slot);
-        Assert.Equal(first, Assert.Single(_d.Tips.Unpublished).Checkpoint);
+        Assert.Equal(first, Assert.Single(_d.Tips.Backlog).Checkpoint);
 
         // Late, and on top of it.
         ImmutableArray<ChainChunk> four = _d.Slot(4, 1, one[1]);
@@ -46,7 +46,7 @@ public sealed class HeldCheckpointTests
         Assert.Empty(_d.Pruned);
         L1BlockRef block = _d.L1((36 * 2 * SlotsPerEpoch) - 12);
         Assert.Equal(new BreakReason.SlotUnpublished(1, block), Assert.Single(_d.Pruned).Reason);
-        Assert.Empty(_d.Tips.Unpublished);
+        Assert.Empty(_d.Tips.Backlog);
     }
 
     [Fact]

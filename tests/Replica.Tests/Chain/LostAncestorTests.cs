@@ -33,13 +33,13 @@ public sealed class LostAncestorTests
         _d.L1(Slot, ChainDriver.Landed(1, _first));
         _d.L1(5 * Slot, ChainDriver.Landed(2, _second));
         _d.L1(8 * Slot, new RollupChange.ChainPruned(0));
-        Assert.True(_d.Tips.IsRuledOut(_second.Hash));
+        Assert.True(_d.Tips.Checkpoints.IsRuledOut(_second.Hash));
 
         _d.Lock(_third);
-        Assert.True(_d.Tips.IsRuledOut(_third.Hash));
+        Assert.True(_d.Tips.Checkpoints.IsRuledOut(_third.Hash));
 
         _d.Reorg(1);
-        Assert.DoesNotContain([_second.Hash, _third.Hash], _d.Tips.IsRuledOut);
+        Assert.DoesNotContain([_second.Hash, _third.Hash], _d.Tips.Checkpoints.IsRuledOut);
     }
 
     [Theory]
@@ -50,7 +50,7 @@ public sealed class LostAncestorTests
         Array.ForEach([_first, _second, _third], _d.Lock);
         _d.L1(Slot, isPosted ? [ChainDriver.Landed(1, _first)] : []);
         _d.L1(8 * Slot);
-        Assert.Equal(!isPosted, _d.Tips.IsRuledOut(_third.Hash));
+        Assert.Equal(!isPosted, _d.Tips.Checkpoints.IsRuledOut(_third.Hash));
     }
 
     [Fact]
@@ -93,11 +93,11 @@ public sealed class LostAncestorTests
         Array.ForEach([_first, _second, _third], _d.Lock);
         _d.L1(Slot);
         _d.L1((8 * Slot) - 1, wasPosted ? [ChainDriver.Landed(1, _first)] : []);
-        Assert.Null(_d.Tips.FindLock(_first.Slot));
+        Assert.Null(_d.Tips.Checkpoints.FindLock(_first.Slot));
 
         _d.Reorg(1);
         _d.L1((8 * Slot) - 1, isPosted ? [ChainDriver.Landed(1, _first)] : []);
-        Assert.Equal(!isPosted, _d.Tips.IsRuledOut(_third.Hash));
+        Assert.Equal(!isPosted, _d.Tips.Checkpoints.IsRuledOut(_third.Hash));
     }
 
     [Fact]
@@ -107,9 +107,9 @@ public sealed class LostAncestorTests
         _d.L1(Slot, ChainDriver.Landed(1, _first));
         _d.Execute(_five.AsSpan());
         _d.Lock(_second);
-        Assert.Empty(_d.Tips.Unpublished);
+        Assert.Empty(_d.Tips.Backlog);
 
         Array.ForEach([1, 2, 3], block => _d.L1((5 * Slot) + block));
-        Assert.Equal(_second, Assert.Single(_d.Tips.Unpublished).Checkpoint);
+        Assert.Equal(_second, Assert.Single(_d.Tips.Backlog).Checkpoint);
     }
 }

@@ -30,9 +30,9 @@ public sealed class ParkedCheckpointTests
     {
         Grow(60);
 
-        Assert.Equal(_locked, _d.Tips.Unpublished.Select(static held => held.Checkpoint));
+        Assert.Equal(_locked, _d.Tips.Backlog.Select(static held => held.Checkpoint));
         Assert.Equal(_chunks[^1].Block, _d.Tips.Tips.Locked);
-        Assert.All(_locked, header => Assert.True(_d.Tips.IsHeld(header.Hash)));
+        Assert.All(_locked, header => Assert.True(_d.Tips.Checkpoints.IsHeld(header.Hash)));
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class ParkedCheckpointTests
         ChainDriver plain = new(new ChainOptions { Late = new LateInclusion(64, 1) });
         Grow(plain, 10);
 
-        Assert.Equal(10, plain.Tips.Unpublished.Count());
+        Assert.Equal(10, plain.Tips.Backlog.Length);
         Assert.Empty(plain.Effects.OfType<ChainEffect.Parked>());
     }
 
@@ -61,15 +61,15 @@ public sealed class ParkedCheckpointTests
         Grow(20);
         _d.L1(SlotSeconds * 21, [.. _locked.Select((header, i) => ChainDriver.Landed((ulong)i + 1, header))]);
         Assert.Equal(_chunks[^1].Block, _d.Tips.Tips.Checkpointed);
-        Assert.Empty(_d.Tips.Unpublished);
+        Assert.Empty(_d.Tips.Backlog);
 
         _d.L1((SlotSeconds * 21) + 1);
         _d.L1((SlotSeconds * 21) + 2);
-        Assert.Equal((_chunks[^1].Block, _chunks[^1].Block), (_d.Tips.Floor, _d.Tips.Ground));
+        Assert.Equal((_chunks[^1].Block, _chunks[^1].Block), (_d.Tips.Floor, _d.Tips.Tree.Ground.Block));
 
         Grow(_d, 10, firstSlot: 23);
-        Assert.Equal(10, _d.Tips.Unpublished.Count());
-        Assert.True(_d.Tips.Ground.Number > _d.Tips.Floor.Number);
+        Assert.Equal(10, _d.Tips.Backlog.Length);
+        Assert.True(_d.Tips.Tree.Ground.Block.Number > _d.Tips.Floor.Number);
         Assert.DoesNotContain(_d.Effects, static effect => effect is ChainEffect.RebuildNeeded or ChainEffect.Pruned);
     }
 
@@ -82,7 +82,7 @@ public sealed class ParkedCheckpointTests
 
         _d.Reorg(1);
 
-        Assert.Equal(_locked, _d.Tips.Unpublished.Select(static held => held.Checkpoint));
+        Assert.Equal(_locked, _d.Tips.Backlog.Select(static held => held.Checkpoint));
         Assert.DoesNotContain(_d.Effects, static effect => effect is ChainEffect.RebuildNeeded or ChainEffect.Pruned);
     }
 
@@ -127,15 +127,15 @@ public sealed class ParkedCheckpointTests
 
         late.Lock(_locked[4]);
         late.Lock(_locked[0]);
-        Assert.Equal(new LockCoverage(2, HasGap: true), late.Tips.FindLockCoverage());
+        Assert.Equal(new LockCoverage(2, HasGap: true), late.Tips.Checkpoints.FindLockCoverage());
 
         _locked[1..4].ForEach(late.Lock);
-        Assert.Equal(new LockCoverage(6, HasGap: false), late.Tips.FindLockCoverage());
+        Assert.Equal(new LockCoverage(6, HasGap: false), late.Tips.Checkpoints.FindLockCoverage());
         Assert.True(late.Tips.IsBehindLocks);
 
         late.Execute([.. _chunks]);
         Assert.False(late.Tips.IsBehindLocks);
-        Assert.Equal(_locked, late.Tips.Unpublished.Select(static held => held.Checkpoint));
+        Assert.Equal(_locked, late.Tips.Backlog.Select(static held => held.Checkpoint));
     }
 
     private static L1Update.Block Block(double seconds, params ImmutableArray<RollupChange> changes) =>

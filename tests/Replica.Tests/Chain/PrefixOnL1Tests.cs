@@ -44,7 +44,7 @@ public sealed class PrefixOnL1Tests
         Sink();
 
         Assert.Equal((1UL, 0UL), (_d.Tips.FirstSkipped, _d.Tips.Tips.Checkpointed.Number));
-        Assert.Equal(First(locked), Assert.Single(_d.Tips.Unpublished).Checkpoint);
+        Assert.Equal(First(locked), Assert.Single(_d.Tips.Backlog).Checkpoint);
 
         Mine(new RollupChange.CheckpointInvalidated(1, First(published).Hash), ChainDriver.Landed(1, First(locked)));
         Assert.Equal(_chunks[locked - 1].Block, _d.Tips.Tips.Checkpointed);
@@ -57,7 +57,7 @@ public sealed class PrefixOnL1Tests
         Mine(Prefix(1));
         for (int i = 0; i < 4; i++)
         {
-            L1BlockRef head = _d.Tips.L1Head!.Value;
+            L1BlockRef head = _d.Tips.L1.Head!.Value;
             L1BlockRef next = new(head.Number + 1, TestRollup.Digest($"old block {i}"));
             L1Update.Block block = new(next, head.Hash, TestRollup.Genesis.AddSeconds(_seconds++), []);
             Assert.IsType<ChainOutcome.Accepted>(_d.Tips.Observe(block, keepsUnpublished: false).Outcome);

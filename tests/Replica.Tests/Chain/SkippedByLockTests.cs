@@ -41,8 +41,8 @@ public sealed class SkippedByLockTests
         Sink();
 
         Assert.Equal(_one[1].Block, _d.Tips.Floor);
-        Assert.True(_d.Tips.IsRuledOut(_locked.Hash));
-        Assert.Empty(_d.Tips.Unpublished);
+        Assert.True(_d.Tips.Checkpoints.IsRuledOut(_locked.Hash));
+        Assert.Empty(_d.Tips.Backlog);
     }
 
     [Fact]

@@ -95,7 +95,7 @@ public sealed class ChainModelTests
         private void Build(ulong slot)
         {
             // A proposer may know less than this replica: then it builds beside the newest chunks.
-            ChainChunk[] chain = [.. _tips.Chunks];
+            ChainChunk[] chain = [.. _tips.ChunksAbove(0)];
             int behind = _random.Next(6) == 0 ? _random.Next(1, 3) : 0;
             ChainChunk? parent = chain.Length > behind && chain[^(behind + 1)].Block.Number >= _tips.Tips.Checkpointed.Number ? chain[^(behind + 1)] : chain.LastOrDefault();
             if (parent is null && _tips.Floor.Number > 0)
@@ -244,7 +244,7 @@ public sealed class ChainModelTests
             Assert.True(tips.Finalized.Number <= tips.Proven.Number && tips.Proven.Number <= tips.Checkpointed.Number);
             Assert.True(tips.Checkpointed.Number <= tips.Attested.Number && tips.Attested.Number <= tips.Proposed.Number);
             BlockId below = _tips.Floor;
-            foreach (ChainChunk chunk in _tips.Chunks)
+            foreach (ChainChunk chunk in _tips.ChunksAbove(0))
             {
                 Assert.Equal((below.Number + 1, below.Hash), (chunk.Block.Number, chunk.Header.Block.ParentHash));
                 below = chunk.Block;
@@ -260,7 +260,7 @@ public sealed class ChainModelTests
 
         private void CheckTransactions()
         {
-            HashSet<Hash256> inChain = [.. _tips.Chunks.SelectMany(chunk => chunk.Transactions)];
+            HashSet<Hash256> inChain = [.. _tips.ChunksAbove(0).SelectMany(chunk => chunk.Transactions)];
             foreach ((Hash256 transaction, TransactionStatus status) in _known)
             {
                 bool isFinal = _index.Contains(transaction);
