@@ -67,6 +67,29 @@ internal sealed class StoredBatches(
         return refusal;
     }
 
+    /// <summary>Handles a record of the journal again, if it is about batches.</summary>
+    internal void Replay(NodeRecord record)
+    {
+        DateTimeOffset at = record.At;
+        switch (record)
+        {
+            case NodeRecord.BatchStored stored:
+                Keep(stored.Batch, at);
+                break;
+            case NodeRecord.BatchCertified certified:
+                Certify(certified.Certificate, at);
+                break;
+            case NodeRecord.BatchReleased released:
+                Release(released.Batch, released.Slot, at);
+                break;
+            case NodeRecord.BatchesExpired expired:
+                Expire(expired.ChainTime, expired.Unlocked, at);
+                break;
+            default:
+                break;
+        }
+    }
+
     internal void Keep(Batch batch, DateTimeOffset now)
     {
         if (store.Add(batch))

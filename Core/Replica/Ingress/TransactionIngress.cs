@@ -29,8 +29,7 @@ internal sealed class TransactionIngress(
     TransactionTerms book,
     CurrentView view,
     ConditionChecks checks,
-    Func<bool> isDiskOverdue,
-    RunAheadGuard? runAhead)
+    BackPressure pressure)
 {
     /// <summary>Reads ahead for what the mempool takes; null for nobody.</summary>
     internal Prefetcher? Prefetcher { get; init; }
@@ -43,7 +42,7 @@ internal sealed class TransactionIngress(
         // A forwarded one is not lost: the node that has accepted it sends it again while it is pending.
         SubmitOutcome? early = terms.Anchor is { } named && view.Value.FindAnchor(in named) is null
             ? new SubmitOutcome.AnchorUnknown(named)
-            : FindSlowDisk();
+            : pressure.FindSlowDisk();
         if (early is not null)
         {
             if (!isOwn && !terms.IsEmpty)
@@ -71,7 +70,7 @@ internal sealed class TransactionIngress(
         }
         else if (TryScreen(raw.Span, out Transaction? transaction, out PoolRefusal? refusal))
         {
-            if (FindStop() is { } stop)
+            if (pressure.FindStop() is { } stop)
             {
                 return stop;
             }
@@ -103,7 +102,7 @@ internal sealed class TransactionIngress(
             transactions.Add(transaction);
         }
 
-        if (FindStop() is { } stop)
+        if (pressure.FindStop() is { } stop)
         {
             return stop;
         }
@@ -211,6 +210,16 @@ internal sealed class TransactionIngress(
         if (journaled is not null)
         {
             turns.Tell(now => journaled.ForEach(change => HandleChange(change, now)));
+        }
+    }
+
+    /// <summary>Returns a lost transaction to the mempool, if its anchor is in the chain. Called in turns.</summary>
+    internal void Resubmit(Bytes raw, InclusionTerms terms, DateTimeOffset now)
+    {
+        if ((terms.Anchor is not { } anchor || view.Value.FindAnchor(in anchor) is not null)
+            && pool.Add(raw.Span, terms) is PoolAdmission.Added added)
+        {
+            _ = HandleSubmission(added, terms, isOwn: true, now);
         }
     }
 
@@ -347,11 +356,4 @@ internal sealed class TransactionIngress(
             return true;
         }
     }
-
-    /// <summary>Why the node takes no transaction of a client at present; null if it does.</summary>
-    private SubmitOutcome? FindStop() =>
-        runAhead?.Reject() is { } stop ? new SubmitOutcome.WaitsForL1(stop) : FindSlowDisk();
-
-    /// <summary>More transactions, whoever sends them, would make blocks that only memory can hold.</summary>
-    private SubmitOutcome.Overloaded? FindSlowDisk() => isDiskOverdue() ? new("the disk's write rate") : null;
 }

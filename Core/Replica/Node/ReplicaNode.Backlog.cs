@@ -28,14 +28,14 @@ public sealed partial class ReplicaNode
     public Task<bool> RecallInboxAsync(L1Update.Block head)
     {
         ArgumentNullException.ThrowIfNull(head);
-        return _turns.AskAsync(now => _driver.RecallInbox(head, now));
+        return _turns.AskAsync(now => _inputs.RecallInbox(head, now));
     }
 
     /// <summary>The chain's next checkpoint, if it consumes a message that L1 has lost and not replaced.</summary>
     /// <param name="inbox">The inbox at L1's head.</param>
     /// <returns>Null for none. Otherwise the chain waits until anybody sends a deposit.</returns>
     public Task<CheckpointHeader?> FindAwaitingDepositAsync(Inbox inbox) =>
-        _turns.AskAsync(_ => _driver.FindAwaitingDeposit(inbox));
+        _turns.AskAsync(_ => _inputs.FindAwaitingDeposit(inbox));
 
     /// <summary>The options with room for the rollup's backlog, where locks bind.</summary>
     private static ReplicaOptions WithBacklog(ReplicaOptions options, GenesisConfig genesis)

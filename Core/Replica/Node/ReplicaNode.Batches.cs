@@ -81,7 +81,7 @@ public sealed partial class ReplicaNode
     {
         if (await FindOutOfOrderAsync(await _turns.AskAsync(_ => FindSkipped())) is { Block.Hash: var block } chunk)
         {
-            _ = await _turns.AskAsync(now => FindSkipped().Contains(chunk) ? _driver.GiveUp(new(now, [block])) : null);
+            _ = await _turns.AskAsync(now => FindSkipped().Contains(chunk) ? _inputs.GiveUp(new(now, [block])) : null);
         }
 
         // A quorum has checked what it has attested or voted for. This node may only lack the lists.

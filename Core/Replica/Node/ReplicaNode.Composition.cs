@@ -65,6 +65,7 @@ public sealed partial class ReplicaNode
     private readonly ChunkProducer _producer;
     private readonly TransactionIngress _ingress;
     private readonly StoredBatches? _storedBatches;
+    private readonly ChainInputs _inputs;
     private readonly ReplicaDriver _driver;
     private readonly TimeProvider _time;
     private readonly LostPromises _promises;
@@ -170,9 +171,9 @@ public sealed partial class ReplicaNode
             options.CompactAfter,
             holdsLocks: options.Chain.Late.IsPossible);
         _storeLane = new WorkLane(_work, _turns);
-        SettledBlocks settled = new(
-            _tree, storage, _journal, compaction, _turns, _storeLane, _lane, _view, _verdicts, _checkpoints, _attested,
-            _proofs, _histories, services.Alarms);
+        BlockRecords records = new(_verdicts, _checkpoints, _attested, _proofs, _histories, _turns);
+        SettledBlocks settled =
+            new(_tree, storage, _journal, compaction, _turns, _storeLane, _lane, _view, records, services.Alarms);
 
         // Import.
         _pulls = new FeedPulls(_work, time, options.PullTimeout, _turns);
@@ -195,9 +196,8 @@ public sealed partial class ReplicaNode
         _reviewLane = new WorkLane(_work, _turns);
         ConditionChecks conditions =
             new(Pool, _view, Rules, consensus, _reviewLane, _evmFaults, options.MaxTransactionGas, time);
-        _ingress = new TransactionIngress(
-            Pool, intake, _turns, _journal, statuses, _histories, terms, _view, conditions, () => settled.IsOverdue,
-            RunAhead)
+        BackPressure pressure = new(RunAhead, () => settled.IsOverdue);
+        _ingress = new(Pool, intake, _turns, _journal, statuses, _histories, terms, _view, conditions, pressure)
         {
             Prefetcher = _prefetcher,
         };
@@ -207,15 +207,19 @@ public sealed partial class ReplicaNode
 
         // Recovery.
         _promises = new LostPromises(
-            timetable.Consensus, storage, _tree, _turns, _journal, statuses, _histories, _reports, Pool, _ingress,
-            _view);
+            consensus, storage, _tree, _turns, _journal, statuses, _histories, _reports, _ingress, _view);
 
-        _driver = new ReplicaDriver(
-            genesis, timetable, _turns, _journal, Events, _tree, _view, inbox, _proofs, _checkpoints, _engine, Pool,
-            intake, conditions, _terms, _storedBatches, postsLate: options.Chain.Late.IsPossible);
-        _newReplay = () => new JournalReplay(
-            options.DataFolder, storage, _turns, _journal, _tree, pending, _view, poolFollower, statuses, Senders,
-            _engine, _news, _own, _terms, _production, _ingress, _storedBatches, _promises, _driver, terms);
+        _inputs = new(genesis.Context, timetable, _journal, _tree, _view, inbox, _proofs, _checkpoints, _engine);
+        ReplicaDeadlines deadlines = new(_turns, _inputs, _engine, _checkpoints, Pool, conditions, _storedBatches);
+        _driver = new ReplicaDriver(_journal, Events, _terms, _proofs, _view, intake, deadlines);
+        _newReplay = () =>
+        {
+            BlockReplay blocks =
+                new(options.DataFolder, storage, _journal, _tree, statuses, _engine, _news, _own, _terms, _production);
+            TransactionReplay transactions =
+                new(_turns, _journal, _tree, pending, poolFollower, statuses, terms, Senders, _ingress, _promises);
+            return new JournalReplay(_turns, _journal, blocks, transactions, _inputs, _storedBatches, _view, _driver);
+        };
         _turns.Attach(_driver);
         _view.Show();
     }

@@ -132,7 +132,7 @@ public sealed partial class ReplicaNode
     {
         bool mustWait = await _turns.AskAsync(now =>
         {
-            _ = _driver.HandleL1(update, now);
+            _ = _inputs.HandleL1(update, now);
             return update is L1Update.Finalized && !IsNear();
         });
         if (mustWait)
@@ -155,7 +155,7 @@ public sealed partial class ReplicaNode
                 .Where(one => !(one.Checkpoint.Slot <= _tree.Tips.CheckpointedSlot))
                 .DistinctBy(static one => (one.Checkpoint.Hash, one.IsAdopted)))
             {
-                _driver.HandleVoided(voided with { At = now });
+                _inputs.HandleVoided(voided with { At = now });
             }
 
             ulong locked = RestoreLocks(salvaged, now);
@@ -163,7 +163,7 @@ public sealed partial class ReplicaNode
             // A member skips nothing that it has committed, so it needs those certificates again (rule 5).
             foreach (NodeRecord.Agreed agreed in salvaged.OfType<NodeRecord.Agreed>())
             {
-                _ = _driver.HandleAgreed(agreed.Certificate, now);
+                _ = _inputs.HandleAgreed(agreed.Certificate, now);
             }
 
             return locked;
@@ -211,13 +211,13 @@ public sealed partial class ReplicaNode
             }
         }
 
-        Hash256 tip = _driver.FindL1Tip().Checkpoint ?? default;
+        Hash256 tip = _inputs.FindL1Tip().Checkpoint ?? default;
         ulong last = 0;
         foreach (LockCertificate locked in salvaged.OfType<NodeRecord.Locked>().Select(static one => one.Certificate)
             .OrderBy(static one => one.Checkpoint.Slot))
         {
             // Also those on L1: until they settle, a lock on top of them counts only through theirs.
-            _ = _driver.HandleLock(locked, null, now);
+            _ = _inputs.HandleLock(locked, null, now);
             CheckpointHeader header = locked.Checkpoint;
             if (header.Parent != tip || _tree.Tips.Checkpoints.IsRuledOut(header.Hash))
             {
@@ -233,7 +233,7 @@ public sealed partial class ReplicaNode
                 else if (record is NodeRecord.CheckpointProposed { Proposal: var sent } && sent.Header == header)
                 {
                     Validated<CheckpointProposal> accepted = new(sent, new Validity.Accepted(default));
-                    _ = _driver.HandleCheckpoint(accepted, now);
+                    _ = _inputs.HandleCheckpoint(accepted, now);
                 }
             }
 

@@ -16,12 +16,12 @@ public sealed partial class ReplicaNode
     private static readonly ChainOutcome Overtaken = new ChainOutcome.Ignored(ChainIgnoreReason.Overtaken);
 
     Task<ChainOutcome> IVotingReplica.AgreedAsync(ViewCertificate certificate) => _turns.AskAsync(
-        now => _running.Refuses(certificate, now) ? Overtaken : _driver.HandleAgreed(certificate, now),
+        now => _running.Refuses(certificate, now) ? Overtaken : _inputs.HandleAgreed(certificate, now),
         OverloadedChain);
 
     Task IBuildingReplica.GiveUpAsync(Hash256 block) => _turns.AskAsync(now =>
         _tree.Tips.Uncertified is [var first, ..] && first.Block.Hash == block
-            ? _driver.GiveUp(new(now, [block]))
+            ? _inputs.GiveUp(new(now, [block]))
             : null);
 
     Task IVotingReplica.ReportAsync(Evidence evidence) => _turns.AskAsync(now =>
@@ -37,7 +37,7 @@ public sealed partial class ReplicaNode
         return _tree.Tips.FindStanding(_pending.Above(_tree.Head.Hash).Select(static block => block.Slot), recent) with
         {
             Open = maySeal && _production.FindSealable() is { Header: var open } ? new(open.Slot, open.Index) : null,
-            AwaitsDeposit = _engine.NewestInbox is { } inbox ? _driver.FindAwaitingDeposit(inbox)?.Slot : null,
+            AwaitsDeposit = _engine.NewestInbox is { } inbox ? _inputs.FindAwaitingDeposit(inbox)?.Slot : null,
             IsImporting = _engine.IsImporting,
         };
     });

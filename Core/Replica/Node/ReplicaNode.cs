@@ -228,7 +228,7 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
     {
         ArgumentNullException.ThrowIfNull(certificate);
         return _turns.AskAsync(
-            now => _running.Refuses(certificate, now) ? Overtaken : _driver.HandleCertificate(certificate, now),
+            now => _running.Refuses(certificate, now) ? Overtaken : _inputs.HandleCertificate(certificate, now),
             OverloadedChain);
     }
 
@@ -244,7 +244,7 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
     public Task<ChainOutcome> CheckpointArrivedAsync(Validated<CheckpointProposal> proposal)
     {
         ArgumentNullException.ThrowIfNull(proposal.Message, nameof(proposal));
-        return _turns.AskAsync(now => _driver.HandleCheckpoint(proposal, now), OverloadedChain);
+        return _turns.AskAsync(now => _inputs.HandleCheckpoint(proposal, now), OverloadedChain);
     }
 
     /// <summary>Takes a lock on a checkpoint that was checked. As long as it is not on L1, <see cref="ReplicaView.Locks"/> has it.</summary>
@@ -253,14 +253,14 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
     public Task<ChainOutcome> LockArrivedAsync(LockCertificate certificate, DateTimeOffset? attestedAt = null)
     {
         ArgumentNullException.ThrowIfNull(certificate);
-        return _turns.AskAsync(now => _driver.HandleLock(certificate, attestedAt, now), OverloadedChain);
+        return _turns.AskAsync(now => _inputs.HandleLock(certificate, attestedAt, now), OverloadedChain);
     }
 
     /// <summary>Takes what L1's follower reports. Follow L1 from <see cref="ReplicaView.L1Head"/>.</summary>
     public Task<ChainOutcome> L1MovedAsync(L1Update update)
     {
         ArgumentNullException.ThrowIfNull(update);
-        return _turns.AskAsync(now => _driver.HandleL1(update, now));
+        return _turns.AskAsync(now => _inputs.HandleL1(update, now));
     }
 
     /// <summary>Does what is due. The node does it by itself; a test may hasten it.</summary>
@@ -341,7 +341,7 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
     });
 
     /// <summary>The last checkpoint on L1 with good attestations, and whether others stand above it.</summary>
-    public Task<L1Tip> FindL1TipAsync() => _turns.AskAsync(_ => _driver.FindL1Tip());
+    public Task<L1Tip> FindL1TipAsync() => _turns.AskAsync(_ => _inputs.FindL1Tip());
 
     /// <summary>The proposal of a slot's checkpoint, without its last chunk.</summary>
     /// <param name="slot">The slot.</param>

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Ethereum.Blocks;
 using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Inclusion;
-using Cloud.Execution.Pool;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Blocks;
@@ -26,7 +25,6 @@ internal sealed class LostPromises(
     TransactionStatuses statuses,
     TransactionHistories histories,
     TransactionReports reports,
-    TransactionPool pool,
     TransactionIngress ingress,
     CurrentView view) : IDisposable
 {
@@ -186,12 +184,9 @@ internal sealed class LostPromises(
 
         // Such blocks cannot be searched until the history is back, and any of them can keep a promise of no block.
         bool isHidden = promise.Block.Number < storage.MissingBlocks;
-        if (BlockOf(in hash) is null
-            && !promise.Raw.IsEmpty
-            && (promise.Terms.Anchor is not { } anchor || view.Value.FindAnchor(in anchor) is not null)
-            && pool.Add(promise.Raw.Span, promise.Terms) is PoolAdmission.Added added)
+        if (BlockOf(in hash) is null && !promise.Raw.IsEmpty)
         {
-            _ = ingress.HandleSubmission(added, promise.Terms, isOwn: true, now);
+            ingress.Resubmit(promise.Raw, promise.Terms, now);
         }
 
         PromisedBlock? block = BlockOf(in hash);

@@ -1,14 +1,11 @@
 using System.Collections.Immutable;
 using Cloud.Duties.Alarms;
-using Cloud.Replica.Attestation;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
 using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Head;
 using Cloud.Replica.Journaling;
 using Cloud.Replica.Turns;
-using Cloud.Replica.Verdicts;
-using Cloud.Replica.Views;
 
 namespace Cloud.Replica.Settling;
 
@@ -22,11 +19,7 @@ internal sealed class SettledBlocks(
     WorkLane storeLane,
     WorkLane importLane,
     CurrentView view,
-    ChunkVerdicts verdicts,
-    CheckpointBook checkpoints,
-    AttestedFlashblocks attested,
-    ProofBook proofs,
-    TransactionHistories histories,
+    BlockRecords records,
     AlarmRegistry? alarms)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
@@ -115,26 +108,13 @@ internal sealed class SettledBlocks(
 
     private void Stored(ExecutedBlock[] blocks, DateTimeOffset now)
     {
-        ExecutedBlock last = blocks[^1];
-        foreach (ExecutedBlock old in tree.EndStoring(blocks))
-        {
-            if (old.Proposal is { } proposal)
-            {
-                verdicts.Forget(proposal.Header.Hash);
-            }
-        }
-
+        records.Forget(blocks, tree.EndStoring(blocks));
         ulong settled = tree.Tips.Floor.Number;
         foreach (ExecutedBlock parked in blocks.Where(block => block.Number > settled))
         {
             Released?.Invoke(parked.Proposal!.Header.Transactions);
         }
 
-        // After the turn's statuses are shown, so that none of them comes back.
-        turns.Afterwards(() => ForgetHistories(blocks));
-        proofs.ForgetThrough(last.Number, last.Slot ?? 0);
-        checkpoints.ForgetThrough(last.Slot ?? 0);
-        attested.ForgetThrough((last.Slot ?? 0) == 0 ? 0 : last.Slot!.Value - 1);
         view.Change();
         if (Array.FindLast(blocks, block => block.Number <= settled) is { } newest)
         {
@@ -150,17 +130,6 @@ internal sealed class SettledBlocks(
         else
         {
             compaction.CompactIfLong(now);
-        }
-    }
-
-    private void ForgetHistories(ExecutedBlock[] blocks)
-    {
-        foreach (ExecutedBlock block in blocks)
-        {
-            foreach (Hash256 transaction in block.Proposal?.Header.Transactions ?? [])
-            {
-                histories.Remove(transaction);
-            }
         }
     }
 }
