@@ -43,7 +43,10 @@ namespace Cloud.Grains.Validators;
 [KeyFilter]
 internal sealed partial class ValidatorGrain(
     [PersistentState(GrainStates.Ledger, GrainStates.Storage)] IPersistentState<LedgerState> ledgerState,
-    SiloDuties node,
+    MemberDuties node,
+    Residents residents,
+    AgreementPulse pulse,
+    LocalReplica replica,
     TransportPorts transport,
     IValidators validators,
     ILocalSiloDetails silo,
@@ -53,7 +56,8 @@ internal sealed partial class ValidatorGrain(
     PipelineOptions options,
     DutyRunner duties,
     TimeProvider time,
-    ILogger<ValidatorGrain> logger) : Grain, IValidatorGrain
+    ILogger<ValidatorGrain> logger,
+    SiloBatches? batches = null) : Grain, IValidatorGrain
 {
     private readonly SortedDictionary<ulong, ProposerDuty> _duties = [];
     private Address _self;
@@ -75,14 +79,14 @@ internal sealed partial class ValidatorGrain(
         {
             _hasKey = keys.Find(_self) is not null;
             _ledger = new SigningLedger(
-                ledgerState, keys.Find(_self), rollup, options.SignFrom, node.Pulse.IsChainNew,
+                ledgerState, keys.Find(_self), rollup, options.SignFrom, pulse.IsChainNew,
                 transport.Signing, logger);
             _member = node.NewMember(_self, _ledger);
             _voter = node.NewVoter(_self, _ledger);
-            if (keys.Find(_self) is { } key && node.Batches is { } batches)
+            if (keys.Find(_self) is { } key && batches is not null)
             {
-                _batchSigner = node.NewBatchSigner(batches, _ledger, key);
-                _batchProducer = node.NewBatchProducer(batches, _ledger, _self);
+                _batchSigner = node.NewBatchSigner(_ledger, key);
+                _batchProducer = node.NewBatchProducer(_self, _ledger);
             }
 
             JoinSilo();
@@ -93,7 +97,7 @@ internal sealed partial class ValidatorGrain(
 
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
-        node.Residents.Leave(_self);
+        residents.Leave(_self);
         _batchProducer?.End();
         if (transport.Membership.HasPeers && reason.ReasonCode == DeactivationReasonCode.ShuttingDown
             && keys.Find(_self) is not null)
@@ -118,7 +122,7 @@ internal sealed partial class ValidatorGrain(
     public async Task<ValidatorView> Wake(ulong slot)
     {
         // A duplicate activation that ends in this silo takes the key off its list. The heartbeat then wakes the key.
-        if (!node.Residents.Validators.ContainsKey(_self))
+        if (!residents.Validators.ContainsKey(_self))
         {
             JoinSilo();
         }
@@ -170,7 +174,7 @@ internal sealed partial class ValidatorGrain(
             }
         }
 
-        if (_duties.Values.Any(node.Residents.Proposers.Contains) || !Residents.IsUneven(node.Residents.Validators.Count, validatorsThere))
+        if (_duties.Values.Any(residents.Proposers.Contains) || !Residents.IsUneven(residents.Validators.Count, validatorsThere))
         {
             return false;
         }
@@ -205,16 +209,16 @@ internal sealed partial class ValidatorGrain(
 
     public Task Bundle(ImmutableArray<byte[]> transactions)
     {
-        AnchoredTransaction.Submit(node.Local, duties, transactions);
+        AnchoredTransaction.Submit(replica, duties, transactions);
         return Task.CompletedTask;
     }
 
     public Task<BatchSignature> RequestBatchSignature(BatchProposal proposal) =>
         _batchSigner?.SignAsync(proposal).Map(ToReply) ?? Task.FromResult(BatchSignature.Of(
-            node.Batches is null ? new BatchRefusal(BatchFault.OtherRollup, "this rollup has no batches") : new BatchRefusal(BatchFault.NotReady, "this process does not sign for the validator")));
+            batches is null ? new BatchRefusal(BatchFault.OtherRollup, "this rollup has no batches") : new BatchRefusal(BatchFault.NotReady, "this process does not sign for the validator")));
 
     public Task<ServedBatch> RequestBatch(Hash256 hash, ulong expiry) =>
-        Task.FromResult(node.Local.Node.Batches?.Find(in hash).Batch is { } batch
+        Task.FromResult(replica.Node.Batches?.Find(in hash).Batch is { } batch
         ? new ServedBatch(batch)
         : new ServedBatch(
             null, expiry < (ulong)time.GetUtcNow().ToUnixTimeMilliseconds() ? BatchFault.Expired
@@ -310,12 +314,12 @@ internal sealed partial class ValidatorGrain(
     {
         if (_hasKey)
         {
-            node.Residents.Join(_self, validators.Find(_self));
+            residents.Join(_self, validators.Find(_self));
         }
 
         if (_batchProducer is not null)
         {
-            node.Batches!.Join(_self, _batchProducer);
+            batches!.Join(_self, _batchProducer);
         }
     }
 
@@ -333,7 +337,7 @@ internal sealed partial class ValidatorGrain(
     private bool IsNear(ulong slot) => rollup.IsNear(slot, time.GetUtcNow());
 
     /// <summary>A duty holds the hashes of all transactions of its slot, and the next own slot may be hundreds away.</summary>
-    private void ForgetEndedDuties() => ForgetDuties(duty => !node.Residents.Proposers.Contains(duty));
+    private void ForgetEndedDuties() => ForgetDuties(duty => !residents.Proposers.Contains(duty));
 
     /// <summary>Lets go of the oldest duties, as far as nothing can be attested of their slots any more.</summary>
     private void ForgetDuties(Func<ProposerDuty, bool> mayGo)

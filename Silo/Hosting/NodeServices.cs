@@ -1,3 +1,4 @@
+using Cloud.Consensus.Members;
 using Cloud.Consensus.Node;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
@@ -189,7 +190,7 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
         WatchedNode watched = new(node.Replica, node.Alarms, node.Keys, node.Posting.Wait, FindWait);
         return ActivatorUtilities.CreateInstance<NodeWatch>(services, watched, node.Clock, balances, runway);
 
-        string? FindWait() => services.GetRequiredService<SiloDuties>().Pulse is { Now: { } now } pulse
+        string? FindWait() => services.GetRequiredService<AgreementPulse>() is { Now: { } now } pulse
             ? VotingWaits.Describe(now, pulse.UnknownBefore)
             : null;
     }

@@ -67,16 +67,13 @@ internal static class PipelineSiloBuilderExtensions
         services.AddPlacementFilter<KeyFilter, KeyFilterDirector>(ServiceLifetime.Transient);
         AddAdapters(services);
         transport.AddTo(services);
-        services.AddSingleton<PublicationSender>();
-        services.AddSingleton<LocalReplica>();
-        services.AddSingleton<Residents>();
         services.AddSingleton(static services => new SiloTurns(services.GetRequiredService<DutyRunner>()));
         services.AddSingleton(static services => new DutyScope(
             services.GetRequiredService<DutyRunner>(),
             services.GetRequiredService<TimeProvider>(),
             LoggerOf(services),
             services.GetRequiredService<SiloTurns>().Stopped));
-        services.AddSingleton(static services => ActivatorUtilities.CreateInstance<SiloDuties>(services));
+        services.AddCommitteeDuties(rollup, transport.Options);
         services.AddSingleton(static services => new SiloNode(services));
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(
             static provider => provider.GetRequiredService<SiloNode>());

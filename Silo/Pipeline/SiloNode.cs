@@ -1,4 +1,7 @@
 using System.Diagnostics.Metrics;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Feed;
+using Cloud.Consensus.Members;
 using Cloud.Consensus.Node;
 using Cloud.Consensus.Ports;
 using Cloud.Duties;
@@ -20,6 +23,8 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IA
     private readonly IServiceProvider _services;
     private readonly ISyncStatus _sync;
     private readonly DutyRunner _runner;
+    private readonly SiloDuties _duties;
+    private readonly LocalReplica _local;
 
     // A field, because Orleans itself does not keep it alive.
     private readonly SiloFeed _feed;
@@ -33,18 +38,22 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IA
         _runner = services.GetRequiredService<DutyRunner>();
         Name = services.GetRequiredService<ILocalSiloDetails>().Name;
         Grains = services.GetRequiredService<RollupGrains>();
-        Duties = services.GetRequiredService<SiloDuties>();
+        _duties = services.GetRequiredService<SiloDuties>();
+        _local = services.GetRequiredService<LocalReplica>();
+        Residents = services.GetRequiredService<Residents>();
+        Turns = services.GetRequiredService<SiloTurns>();
         _feed = new SiloFeed(
-            Duties.Receiver, transport.Membership, Duties.Local, services.GetService<PeerNetwork>()?.Router);
+            services.GetRequiredService<FeedReceiver>(), transport.Membership, _local,
+            services.GetService<PeerNetwork>()?.Router);
         Meter? meter = SiloMeter.Of(services);
         meter?.CreateObservableGauge(
             "preconf.validators.awake",
-            () => Duties.Residents.Validators.Count,
+            () => Residents.Validators.Count,
             "{validator}",
             "Validators that sign in this process");
         meter?.CreateObservableCounter(
             "preconf.evm.exceptions",
-            () => Duties.Local.Started?.EvmExceptions ?? 0,
+            () => _local.Started?.EvmExceptions ?? 0,
             "{exception}",
             "Exceptions of the EVM while blocks were built");
     }
@@ -54,23 +63,25 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IA
 
     /// <summary>The process's replica.</summary>
     /// <exception cref="InvalidOperationException">The silo has not started.</exception>
-    public ReplicaNode Replica => Duties.Local.Node;
+    public ReplicaNode Replica => _local.Node;
 
     /// <summary>Whether the replica has had, once since the start, what others know of the running slots.</summary>
     public bool HasCaughtUp => _sync.HasCaughtUp;
 
-    internal SiloDuties Duties { get; }
+    internal Residents Residents { get; }
+
+    internal SiloTurns Turns { get; }
 
     /// <summary>Whether it is a gateway that has started before any silo. Its duties begin with the first.</summary>
     internal bool WaitsForSilo => _waitsForSilo;
 
     /// <summary>The validators that sign in this silo now.</summary>
-    internal IEnumerable<Address> Validators => Duties.Residents.Validators.Keys;
+    internal IEnumerable<Address> Validators => Residents.Validators.Keys;
 
     internal RollupGrains Grains { get; }
 
     /// <summary>Whether a slot's proposer works in this silo.</summary>
-    internal bool Proposes(ulong slot) => Duties.Residents.Proposers.Any(duty => duty.Slot == slot);
+    internal bool Proposes(ulong slot) => Residents.Proposers.Any(duty => duty.Slot == slot);
 
     /// <inheritdoc/>
     public void Participate(ISiloLifecycle lifecycle)
@@ -80,14 +91,14 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IA
         // The replica stands before any grain can be called; the loops start when grains can.
         lifecycle.Subscribe(
             nameof(SiloNode), ServiceLifecycleStage.RuntimeGrainServices, OpenAsync, _ => Task.CompletedTask);
-        lifecycle.Subscribe(nameof(SiloNode), ServiceLifecycleStage.Active + 1, StartAsync, Duties.StopAsync);
+        lifecycle.Subscribe(nameof(SiloNode), ServiceLifecycleStage.Active + 1, StartAsync, _duties.StopAsync);
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await Duties.Turns.StopAsync();
-        Duties.Residents.Dispose();
+        await Turns.StopAsync();
+        Residents.Dispose();
     }
 
     private async Task OpenAsync(CancellationToken cancellationToken)
@@ -96,16 +107,16 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IA
         TaskScheduler turns = TaskScheduler.Current == TaskScheduler.Default
             ? new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler
             : TaskScheduler.Current;
-        Duties.Local.Started = await _services.GetRequiredService<ReplicaOpener>()(_services, cancellationToken);
+        _local.Started = await _services.GetRequiredService<ReplicaOpener>()(_services, cancellationToken);
         Replica.Trace(_services.GetRequiredService<Spans>());
-        Duties.Turns.Open(turns);
+        Turns.Open(turns);
         _runner.Failures.PublishZeros();
     }
 
     private Task StartAsync(CancellationToken cancellationToken)
     {
-        Duties.Connect();
-        Duties.Turns.StartInTurn(DutyKind.Startup, null, BeginAsync);
+        _duties.Connect();
+        Turns.StartInTurn(DutyKind.Startup, null, BeginAsync);
         return Task.CompletedTask;
     }
 
@@ -116,12 +127,12 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IA
             _waitsForSilo = true;
             LogAlone(_services.GetRequiredService<ILogger<SiloNode>>());
             await _runner.RetryAsync(
-                DutyKind.Startup, null, RetryPolicy.Forever, _ => Task.FromResult(HasGrains()), Duties.Turns.Stopped);
+                DutyKind.Startup, null, RetryPolicy.Forever, _ => Task.FromResult(HasGrains()), Turns.Stopped);
             _waitsForSilo = false;
         }
 
         _services.GetRequiredService<GrainSlotTallies>().Feed = Grains.Factory.CreateObjectReference<ISiloFeed>(_feed);
-        Duties.Start();
+        _duties.Start();
     }
 
     /// <summary>Whether any process hosts the grains. A gateway hosts none, and may have started first.</summary>

@@ -1,4 +1,5 @@
 using Cloud.Consensus.Duties;
+using Cloud.Consensus.Feed;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Node;
 using Cloud.Consensus.Ports;
@@ -39,7 +40,7 @@ internal static class PeerServices
         PeerTransport peers = new(
             own,
             (own.Gossip as ClusteredTransport)?.Silos,
-            () => all.GetRequiredService<SiloDuties>().Receiver,
+            all.GetRequiredService<FeedReceiver>,
             NetworkOf(all),
             all.GetRequiredService<LocalReplica>(),
             all.GetRequiredService<DutyRunner>(),

@@ -14,12 +14,13 @@ internal sealed class TransportChoice
     // Streams lose what a silo had when it died.
     private static readonly TimeSpan DefaultResend = TimeSpan.FromSeconds(3);
 
-    private readonly PipelineOptions _options;
     private readonly Action<IServiceCollection> _add;
     private readonly PeerOptions? _peers;
 
     private TransportChoice(PipelineOptions options, Action<IServiceCollection> add, PeerOptions? peers = null) =>
-        (_options, _add, _peers) = (options, add, peers);
+        (Options, _add, _peers) = (options, add, peers);
+
+    internal PipelineOptions Options { get; }
 
     /// <summary>One process holds all validators of the installation.</summary>
     internal static TransportChoice Local(PipelineOptions options) =>
@@ -36,12 +37,12 @@ internal sealed class TransportChoice
     internal static TransportChoice Unbalanced(PipelineOptions options) => new(options, AddCluster);
 
     /// <summary>The same, as one installation among others. It adds an <see cref="IPeerRouter"/> for links.</summary>
-    internal TransportChoice WithPeers(PeerOptions peers) => new(_options, _add, peers);
+    internal TransportChoice WithPeers(PeerOptions peers) => new(Options, _add, peers);
 
     /// <summary>Adds the <see cref="TransportPorts"/> and the <see cref="PipelineOptions"/>, after the ports.</summary>
     internal void AddTo(IServiceCollection services)
     {
-        _add(services.AddSingleton(_options));
+        _add(services.AddSingleton(Options));
         if (_peers is null)
         {
             services.AddSingleton(OwnPortsOf);

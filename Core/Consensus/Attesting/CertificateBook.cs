@@ -19,7 +19,7 @@ internal sealed partial class CertificateBook(
     IWorkRunner work,
     RollupSettings rollup,
     ILocal<IImportingReplica> replica,
-    ICommittees committees,
+    PromptCommittees committees,
     DutyScope scope)
 {
     private readonly ConcurrentDictionary<Hash256, ulong> _certified = new();
@@ -31,10 +31,6 @@ internal sealed partial class CertificateBook(
 
     /// <summary>The certificate of a checkpoint.</summary>
     internal CheckpointCertificate? Find(Hash256 checkpoint) => _checkpoints.GetValueOrDefault(checkpoint).Certificate;
-
-    /// <summary>The certificate of a slot's checkpoint.</summary>
-    internal CheckpointCertificate? OfSlot(ulong slot) =>
-        _checkpoints.Values.FirstOrDefault(known => known.Certificate.Slot == slot).Certificate;
 
     /// <summary>When the certificate of a checkpoint came.</summary>
     internal DateTimeOffset? ArrivedAt(Hash256 checkpoint) =>
@@ -84,6 +80,19 @@ internal sealed partial class CertificateBook(
         pulse.Wake();
     }
 
+    /// <summary>Gives each proposer that waits for it the certificate of its slot's checkpoint.</summary>
+    internal async Task TellAsync(IEnumerable<IProposer> proposers)
+    {
+        foreach (IProposer proposer in proposers.Where(static proposer => proposer.AwaitsCheckpoint))
+        {
+            if (OfSlot(proposer.Slot) is { } certificate
+                && await replica.Node.FindProposalAsync(proposer.Slot, certificate.CheckpointHash) is { } closed)
+            {
+                proposer.OnCertified(closed.Header, certificate);
+            }
+        }
+    }
+
     internal void ForgetBefore(ulong slot)
     {
         foreach (Hash256 old in _certified.Where(entry => entry.Value < slot).Select(entry => entry.Key).ToArray())
@@ -92,6 +101,9 @@ internal sealed partial class CertificateBook(
             _checkpoints.TryRemove(old, out _);
         }
     }
+
+    private CheckpointCertificate? OfSlot(ulong slot) =>
+        _checkpoints.Values.FirstOrDefault(known => known.Certificate.Slot == slot).Certificate;
 
     private bool IsValid(string kind, CertificateCheck check)
     {

@@ -3,12 +3,10 @@ using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Duties;
-using Cloud.Duties.Alarms;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
 using Cloud.Replica.Node;
 using Cloud.Replica.Verdicts;
-using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Attesting;
 
@@ -16,44 +14,18 @@ namespace Cloud.Consensus.Attesting;
 /// From a proposal to the attestations of the validators that are here: one re-execution, one batch. Runs in the silo's
 /// turns.
 /// </summary>
-internal sealed partial class SiloAttester(
+internal sealed class SiloAttester(
     Residents residents,
     CertificateBook certificates,
-    IsolatedVerdicts? isolated,
-    AgreementPulse pulse,
+    ChunkJudge judge,
     RollupSettings rollup,
     PipelineOptions options,
     ILocal<IVotingReplica> replica,
     IChunkTallies chunkTallies,
-    SiloTurns turns,
     Requests requests,
-    AlarmRegistry alarms,
-    DutyScope scope)
+    DutyScope scope,
+    IsolatedVerdicts? isolated = null)
 {
-    private static readonly AlarmKind Mismatch = new(
-        "execution-mismatch",
-        AlarmSeverity.Degraded,
-        "The chunk gets no attestation here. Check this machine's memory and disk, and that all silos run one release.")
-    {
-        Lifetime = TimeSpan.FromHours(1),
-    };
-
-    private static readonly AlarmKind Overcharged = new(
-        "fee-target-too-high",
-        AlarmSeverity.Degraded,
-        "The chunk gets no vote here. Compare the L1 prices of this node with those of the slot's proposer.")
-    {
-        Lifetime = TimeSpan.FromHours(1),
-    };
-
-    private static readonly AlarmKind OutOfOrder = new(
-        "order-violated",
-        AlarmSeverity.Degraded,
-        "The chunk gets no attestation here. Check the slot's proposer, and that all silos run one release.")
-    {
-        Lifetime = TimeSpan.FromHours(1),
-    };
-
     // What was begun, by payload; only of slots that are near.
     private readonly Dictionary<Hash256, ulong> _begun = [];
 
@@ -76,10 +48,6 @@ internal sealed partial class SiloAttester(
     /// <summary>A chunk is here.</summary>
     internal void Consider(ChunkProposal proposal) =>
         Begin(proposal.Header.Slot, proposal.Header.Index, proposal.Header.Hash, proposal.Header.Block.ComputeHash());
-
-    /// <summary>An own chunk is durable: the validators here attest it as any other. From any thread.</summary>
-    internal void OnOwn(ChunkProposal proposal) =>
-        turns.InTurn(DutyKind.Import, proposal.Header.Slot, () => Consider(proposal));
 
     private void Begin(ulong slot, uint index, Hash256 chunkHash, Hash256 blockHash)
     {
@@ -124,8 +92,8 @@ internal sealed partial class SiloAttester(
         {
             if (proposal is null)
             {
-                ChunkCheck check = await WaitForVerdict(chunkHash, deadline);
-                pulse.Wake();
+                ChunkCheck check = await judge.WaitForVerdict(chunkHash, deadline);
+                judge.Report(slot, index, check);
                 if (check.Verdict == ChunkVerdict.Valid)
                 {
                     proposal = replica.Node.View.Recent.FirstOrDefault(
@@ -137,29 +105,15 @@ internal sealed partial class SiloAttester(
                         return true;
                     }
                 }
-                else
+                else if (!VerdictTable.IsRetryable(check.Verdict))
                 {
-                    LogNotAttested(scope.Logger, slot, index, check.Verdict.ToString(), check.Detail);
-                    if (VerdictTable.BlameOf(check.Verdict) == Blame.Proposer)
-                    {
-                        alarms.Raise(
-                            Mismatch, $"Re-execution disagrees with chunk {index} of slot {slot}: {check.Detail}.");
-                    }
-                    else if (check.Verdict == ChunkVerdict.Overcharged)
-                    {
-                        alarms.Raise(Overcharged, $"Chunk {index} of slot {slot} is refused: {check.Detail}.");
-                    }
-
-                    if (!VerdictTable.IsRetryable(check.Verdict))
-                    {
-                        return true;
-                    }
+                    return true;
                 }
             }
 
             if (proposal is not null && !isInOrder)
             {
-                OrderVerdict order = await CheckOrder(slot, blockHash);
+                OrderVerdict order = await judge.CheckOrder(slot, blockHash);
                 if (order is not OrderVerdict.Follows)
                 {
                     return order is OrderVerdict.Omits;
@@ -204,38 +158,4 @@ internal sealed partial class SiloAttester(
             await certificates.Take(certificate);
         }
     }
-
-    private async Task<OrderVerdict> CheckOrder(ulong slot, Hash256 block)
-    {
-        OrderVerdict verdict = await replica.Node.CheckOrderAsync(slot, block);
-        if (verdict is OrderVerdict.Omits omits)
-        {
-            alarms.Raise(
-                OutOfOrder,
-                $"Chunk {omits.Chunk} of slot {slot}, or of a slot that it adopts, leaves out the ordered "
-                + $"transaction {omits.Transaction}.");
-        }
-
-        return verdict;
-    }
-
-    private async Task<ChunkCheck> WaitForVerdict(Hash256 chunkHash, DateTimeOffset deadline)
-    {
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(scope.Stopped);
-        TimeSpan left = deadline - scope.Now;
-        using ITimer timer = scope.Time.CreateTimer(
-            static state => ((CancellationTokenSource)state!).Cancel(), limit,
-            left > TimeSpan.Zero ? left : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
-        try
-        {
-            return await replica.Node.WaitForVerdictAsync(chunkHash, limit.Token);
-        }
-        catch (OperationCanceledException) when (!scope.Stopped.IsCancellationRequested)
-        {
-            return new ChunkCheck(ChunkVerdict.TimedOut, default);
-        }
-    }
-
-    [LoggerMessage(3, LogLevel.Information, "Chunk {Index} of slot {Slot} is not attested: {Verdict} {Detail}")]
-    private static partial void LogNotAttested(ILogger logger, ulong slot, uint index, string verdict, string? detail);
 }

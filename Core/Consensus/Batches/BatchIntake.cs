@@ -5,15 +5,13 @@ using Cloud.Duties;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
 using Cloud.Replica.Node;
-using Cloud.Replica.Work;
 
 namespace Cloud.Consensus.Batches;
 
 /// <summary>Checks, fetches and stores the batches and lists that the members of a silo are asked to sign, once for all of them. Safe for several threads.</summary>
 internal sealed class BatchIntake(
     BatchValidator validator,
-    ListChecker lists,
-    IWorkRunner work,
+    BatchChecker checker,
     RollupSettings rollup,
     ILocal<IVotingReplica> replica,
     ICommittees committees,
@@ -106,10 +104,7 @@ internal sealed class BatchIntake(
             return new BatchRefusal(BatchFault.NotAvailable, $"{header.Producer} did not serve it");
         }
 
-        BatchRefusal? refusal = header.Listing is not null && batch.Header == header
-            ? await lists.CheckAsync(batch)
-            : await work.Run(() => validator.Validate(batch, header));
-        return refusal ?? await replica.Node.StoreBatchAsync(batch);
+        return await checker.CheckAsync(batch, header) ?? await replica.Node.StoreBatchAsync(batch);
     }
 
     private sealed class Request(BatchProposal first)

@@ -18,7 +18,7 @@ internal sealed class BatchSigner(
     IValidatorSigner key,
     RollupSettings rollup,
     AlarmRegistry alarms,
-    CancellationToken stopped)
+    DutyScope scope)
 {
     private static readonly AlarmKind BlsKeyMissing = new(
         "bls-key-missing", AlarmSeverity.Degraded, "Check the validator's signer and the data folder's keys.json.");
@@ -53,7 +53,7 @@ internal sealed class BatchSigner(
     {
         try
         {
-            _secret ??= await key.GetBlsSecretAsync(rollup.Context, stopped);
+            _secret ??= await key.GetBlsSecretAsync(rollup.Context, scope.Stopped);
             alarms.Clear(BlsKeyMissing, key.Address.ToString());
             return _secret.Sign(message.Digest);
         }

@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
-using Cloud.Consensus.Signing;
 using Cloud.Duties;
 using Cloud.Execution.Building;
 using Cloud.Protocol.Batches;
@@ -19,19 +17,16 @@ namespace Cloud.Consensus.Batches;
 internal sealed class ListProposer(
     ulong slot,
     Address self,
-    SiloBatches batches,
+    BatchValidator validator,
     BatchCertifier certifier,
-    ISigningLedger ledger,
+    ListRecovery recovery,
     RollupSettings rollup,
     PipelineOptions options,
     ILocal<IBuildingReplica> replica,
     ICommittees committees,
-    IBatchMembers members,
-    SiloTurns turns,
-    Requests requests,
     DutyScope scope)
 {
-    private readonly ListRules _rules = batches.Validator.Lists;
+    private readonly ListRules _rules = validator.Lists;
 
     // The round in which each producer was listed last.
     private readonly Dictionary<Address, uint> _listedIn = [];
@@ -45,11 +40,6 @@ internal sealed class ListProposer(
     private bool _isRunning;
 
     private uint NextHeight => replica.Node.Lists!.NewestOf(slot)?.Header.Listing!.Height + 1 ?? 0;
-
-    private Batch? Begun => replica.Node.Batches!.Find(BatchList.NewestOf(slot)).Batch;
-
-    /// <summary>Whether another activation has signed a list that is not here.</summary>
-    private bool LacksOwnList => ledger.FindListRound(slot) is { } round && !(Begun?.Header.Round.Index >= round);
 
     /// <summary>A chunk is built from now until a deadline.</summary>
     internal void Open(DateTimeOffset deadline, bool isLast, IDutyOwner owner, CancellationToken ended)
@@ -75,7 +65,7 @@ internal sealed class ListProposer(
                 DateTimeOffset next = rollup.Timetable.Consensus.FrameStart(slot);
                 if (now >= next)
                 {
-                    next = _rules.TimeOf(_rules.RoundAt(slot, now)) + batches.Validator.Rules.ListInterval;
+                    next = _rules.TimeOf(_rules.RoundAt(slot, now)) + validator.Rules.ListInterval;
                     if (await committees.OfSlot(slot) is { } committee && !await TryListAsync(committee, now, ended))
                     {
                         next = scope.Now + options.ResendAfter;
@@ -102,16 +92,16 @@ internal sealed class ListProposer(
     {
         // No answer proves that a list has no votes. But it may have died with its silo, so half of the slot's rest
         // is kept for a new one.
-        if (_wasRefused
-            || (LacksOwnList && now < (_searchEnd ??= now + ((rollup.Timetable.Consensus.FrameEnd(slot) - now) / 2))))
+        if (_wasRefused || (recovery.LacksOwnList
+            && now < (_searchEnd ??= now + ((rollup.Timetable.Consensus.FrameEnd(slot) - now) / 2))))
         {
-            await RecoverAsync(committee, ended);
+            await recovery.RecoverAsync(committee, ended);
             _wasRefused = false;
-            return !LacksOwnList;
+            return !recovery.LacksOwnList;
         }
 
         // Members vote once at a height, so a list that some may have voted for comes before a new one.
-        Batch? begun = Begun;
+        Batch? begun = recovery.Begun;
         bool isBegun = begun?.Header.Listing!.Height >= NextHeight && begun.Header.Hash != _unsignable;
         if ((isBegun ? begun : Choose(now)) is not { } list)
         {
@@ -185,32 +175,5 @@ internal sealed class ListProposer(
         }
 
         return listed.ToImmutable();
-    }
-
-    /// <summary>Fetches the members' newest lists, until all have answered or the missing one is here.</summary>
-    private async Task RecoverAsync(Committee committee, CancellationToken ended)
-    {
-        bool isSearch = LacksOwnList;
-        List<Task<Batch[]?>> open =
-            [.. members.RequestNewestLists(committee.Members, slot).Select(requests.Ask)];
-        while (open.Count > 0 && (!isSearch || LacksOwnList))
-        {
-            Task<Batch[]?> answered = await Task.WhenAny(open).WaitAsync(ended);
-            open.Remove(answered);
-            foreach (BatchList list in (await answered ?? []).Where(one => one.Header.Round.Slot == slot)
-                .DistinctBy(static one => one.Header).Select(BatchList.Of).OfType<BatchList>())
-            {
-                // A served list has no signature. Its parent proves itself, and the ledger knows the key's own.
-                if (list.Parent is { } parent)
-                {
-                    await turns.InTurn(() => batches.Certified.TakeAsync(parent));
-                }
-
-                if (ledger.HasRecorded(list.Header.Proposal))
-                {
-                    await replica.Node.StoreBatchAsync(list.Batch);
-                }
-            }
-        }
     }
 }

@@ -14,7 +14,7 @@ namespace Cloud.Consensus.Feed;
 /// <summary>Fetches the locks that the replica has missed, and clears their tallies once L1 has settled them.</summary>
 /// <remarks>The heartbeat does both only for the newest slots. The replica fetches a lock's chunks by itself.</remarks>
 internal sealed class BacklogSync(
-    LockVoter locks,
+    LockIntake locks,
     RollupSettings rollup,
     PipelineOptions options,
     ILocal<IImportingReplica> replica,
@@ -33,6 +33,8 @@ internal sealed class BacklogSync(
     private ulong _next;
 
     private ConsensusTimetable Timetable => rollup.Timetable.Consensus;
+
+    internal bool IsNeeded => replica.Node.Options.Chain.BacklogSlots > 0;
 
     internal async Task RunAsync(CancellationToken cancellationToken)
     {

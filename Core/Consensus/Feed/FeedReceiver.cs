@@ -26,13 +26,13 @@ internal sealed partial class FeedReceiver(
     SiloAttester attester,
     CertificateBook certificates,
     VotingInbox votes,
-    SiloBatches? batches,
     RollupSettings rollup,
     PipelineOptions options,
     ILocal<IImportingReplica> replica,
     ICommittees committees,
     SiloTurns turns,
-    DutyScope scope)
+    DutyScope scope,
+    SiloBatches? batches = null)
 {
     /// <summary>For the silo's turns, where the rollup has batches.</summary>
     private FlashblockFiller Filler =>
@@ -43,6 +43,10 @@ internal sealed partial class FeedReceiver(
 
     internal void Announce(ChunkAnnouncement notice) =>
         turns.InTurn(DutyKind.Import, notice.Slot, () => attester.Consider(notice));
+
+    /// <summary>A chunk is in the replica: the validators here attest it, an own one as any other.</summary>
+    internal void Attest(ChunkProposal proposal) =>
+        turns.InTurn(DutyKind.Import, proposal.Header.Slot, () => attester.Consider(proposal));
 
     internal void Certified(ChunkCertificate certificate) =>
         turns.StartInTurn(DutyKind.Import, certificate.Slot, () => certificates.Take(certificate));
@@ -143,7 +147,7 @@ internal sealed partial class FeedReceiver(
                 if (Accept(nameof(ChunkProposal), validity))
                 {
                     await replica.Node.ChunkArrivedAsync(new Validated<ChunkProposal>(proposal, validity));
-                    turns.InTurn(DutyKind.Import, proposal.Header.Slot, () => attester.Consider(proposal));
+                    Attest(proposal);
                 }
             }
         }

@@ -15,12 +15,12 @@ internal sealed class ReplicaFollower(
     AgreementPulse pulse,
     Func<FlashblockAttester> newAttester,
     IGossip gossip,
-    SiloBatches? batches,
     PipelineOptions options,
     ILocal<IReplicaReader> replica,
     IArchive archive,
     ISlasher slasher,
-    DutyScope scope)
+    DutyScope scope,
+    SiloBatches? batches = null)
 {
     private long _newestTransaction;
 

@@ -2,6 +2,7 @@ using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Node;
@@ -17,12 +18,12 @@ namespace Cloud.Consensus.Proposing;
 internal sealed partial class ParentSearch(
     ulong slot,
     Address self,
+    ISigningLedger key,
     AgreementPulse pulse,
     IHandover handover,
     RollupSettings rollup,
     ILocal<IBuildingReplica> replica,
-    TimeProvider time,
-    ILogger logger)
+    DutyScope scope)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
@@ -38,19 +39,18 @@ internal sealed partial class ParentSearch(
     private ConsensusTimetable Times => rollup.Timetable.Consensus;
 
     /// <summary>Waits for the parent.</summary>
-    /// <param name="key">The proposer's key.</param>
     /// <param name="buildsNow">Whether the first chunk follows at once, which binds the slot to the parent.</param>
     /// <param name="isWanted">Whether the slot can still begin.</param>
     /// <param name="cancellationToken">Ends it.</param>
     /// <returns>The parent; null where it came too late.</returns>
     internal async Task<ParentChoice.Chosen?> FindAsync(
-        ISigningLedger key, bool buildsNow, Func<bool> isWanted, CancellationToken cancellationToken)
+        bool buildsNow, Func<bool> isWanted, CancellationToken cancellationToken)
     {
         DateTimeOffset frame = Times.FrameStart(slot);
-        TimeSpan early = frame - time.GetUtcNow();
+        TimeSpan early = frame - scope.Now;
         if (early > TimeSpan.Zero)
         {
-            await Task.Delay(early, time, cancellationToken);
+            await Task.Delay(early, scope.Time, cancellationToken);
         }
 
         LocalBudgets budgets = rollup.Timetable.Budgets;
@@ -63,47 +63,46 @@ internal sealed partial class ParentSearch(
             {
                 // An attested chunk is being fetched for adoption. The wait is short, since nobody may have it.
                 case ParentChoice.Chosen when pulse.Now?.Missed.Any() == true
-                    && time.GetUtcNow() - (_missesSince ??= time.GetUtcNow()) < fetchTime:
+                    && scope.Now - (_missesSince ??= scope.Now) < fetchTime:
                     break;
                 case ParentChoice.Chosen chosen when pulse.Now is { } now
-                    && MayBegin(key, now, chosen, isPatient: time.GetUtcNow() < patience):
-                    if (!buildsNow || await MayBuildAsync(key, now, chosen, cancellationToken))
+                    && MayBegin(now, chosen, isPatient: scope.Now < patience):
+                    if (!buildsNow || await MayBuildAsync(now, chosen, cancellationToken))
                     {
                         return chosen;
                     }
 
                     break;
                 case ParentChoice.SlotTaken taken when taken.Slot > slot:
-                    LogTaken(logger, slot, taken.Slot);
+                    LogTaken(scope.Logger, slot, taken.Slot);
                     break;
-                case ParentChoice.TooDeep deep when !isHeldUp && time.GetUtcNow() >= patience:
+                case ParentChoice.TooDeep deep when !isHeldUp && scope.Now >= patience:
                     isHeldUp = true;
-                    LogHeldUp(logger, slot, deep.Unpublished, replica.Node.RunAhead is null ? "on L1" : "locked");
+                    LogHeldUp(scope.Logger, slot, deep.Unpublished, replica.Node.RunAhead is null ? "on L1" : "locked");
                     break;
-                case ParentChoice.WaitsForL1 waits when !isHeldUp && time.GetUtcNow() >= patience:
+                case ParentChoice.WaitsForL1 waits when !isHeldUp && scope.Now >= patience:
                     isHeldUp = true;
-                    LogWaitsForL1(logger, slot, waits.Stop.Cause);
+                    LogWaitsForL1(scope.Logger, slot, waits.Stop.Cause);
                     break;
-                case ParentChoice.NotSynced behind when !isHeldUp && time.GetUtcNow() >= patience:
+                case ParentChoice.NotSynced behind when !isHeldUp && scope.Now >= patience:
                     isHeldUp = true;
-                    LogNotSynced(logger, slot, behind.Reason);
+                    LogNotSynced(scope.Logger, slot, behind.Reason);
                     break;
                 default:
                     break;
             }
 
-            await Task.Delay(Poll, time, cancellationToken);
+            await Task.Delay(Poll, scope.Time, cancellationToken);
         }
 
         return null;
     }
 
     /// <summary>Whether the voting rules let the slot begin on a block, as far as they have seen that block.</summary>
-    /// <param name="key">The proposer's key.</param>
     /// <param name="now">What the rules have seen.</param>
     /// <param name="parent">The block.</param>
     /// <param name="isPatient">Whether the first flashblock of the slot before may still be on its way.</param>
-    private bool MayBegin(ISigningLedger key, Situation now, ParentChoice.Chosen parent, bool isPatient)
+    private bool MayBegin(Situation now, ParentChoice.Chosen parent, bool isPatient)
     {
         bool endsSlot = replica.Node.View.EndsSlot(parent.Block.Hash, rollup.Timetable.ChunksPerSlot);
         return (!isPatient || (parent.Slot + 1 ?? 0) == slot)
@@ -113,18 +112,18 @@ internal sealed partial class ParentSearch(
 
     /// <summary>Whether the slot keeps its parent whatever others do. If not, this brings that about.</summary>
     private async ValueTask<bool> MayBuildAsync(
-        ISigningLedger key, Situation now, ParentChoice.Chosen parent, CancellationToken cancellationToken)
+        Situation now, ParentChoice.Chosen parent, CancellationToken cancellationToken)
     {
         // A slot's last votes have a chunk's time to arrive.
-        ulong votedFrom = Math.Min(slot, now.FindOverdueBefore(time.GetUtcNow() - Times.Timing.Chunk));
+        ulong votedFrom = Math.Min(slot, now.FindOverdueBefore(scope.Now - Times.Timing.Chunk));
         VotingRules rules = new(self, key.Voting, now);
         if (!rules.IsParentSure(slot, votedFrom))
         {
             pulse.OnWaiting(slot);
-            if (time.GetUtcNow() > (_warnAt ??= time.GetUtcNow() + (Times.Timing.Chunk / 2)))
+            if (scope.Now > (_warnAt ??= scope.Now + (Times.Timing.Chunk / 2)))
             {
                 _warnAt = DateTimeOffset.MaxValue;
-                LogUndecided(logger, slot, now.Undecided.Slot);
+                LogUndecided(scope.Logger, slot, now.Undecided.Slot);
             }
 
             return false;
@@ -142,7 +141,7 @@ internal sealed partial class ParentSearch(
             return false;
         }
 
-        LogParent(logger, slot, parent.Block.Number, parent.Slot ?? 0);
+        LogParent(scope.Logger, slot, parent.Block.Number, parent.Slot ?? 0);
         return true;
     }
 
@@ -150,7 +149,7 @@ internal sealed partial class ParentSearch(
     private async ValueTask<bool> EndUnseenAsync(
         Situation now, ParentChoice.Chosen parent, CancellationToken cancellationToken)
     {
-        ulong running = Math.Max(now.Undecided.Slot, now.FindOverdueBefore(time.GetUtcNow()));
+        ulong running = Math.Max(now.Undecided.Slot, now.FindOverdueBefore(scope.Now));
         for (ulong unseen = Math.Max(running, parent.Slot + 1 ?? 0); unseen < slot; unseen++)
         {
             if (now.HasProposerOf(unseen) && (unseen == _unheard || !await handover.EndUnusedAsync(

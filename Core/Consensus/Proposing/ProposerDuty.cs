@@ -1,9 +1,5 @@
 using System.Diagnostics;
-using Cloud.Consensus.Attesting;
-using Cloud.Consensus.Batches;
-using Cloud.Consensus.Feed;
 using Cloud.Consensus.Members;
-using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
@@ -11,8 +7,6 @@ using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Proposing;
-using Cloud.Replica.Feed;
-using Cloud.Replica.Node;
 using Cloud.Replica.Production;
 using Microsoft.Extensions.Logging;
 
@@ -23,77 +17,41 @@ namespace Cloud.Consensus.Proposing;
 /// happen in the silo's replica.
 /// </summary>
 internal sealed partial class ProposerDuty(
-    ulong slot,
-    Address self,
-    ISigningLedger ledger,
+    ProposerMachine machine,
+    SlotBuilder builder,
+    ProposerSigning signing,
     ProposerMessages messages,
     SlotPublication publication,
-    ListProposer? lists,
-    IHandover handover,
-    ISyncStatus sync,
-    ParentSearch parentSearch,
-    AgreementPulse pulse,
+    ChainDemand demand,
     Residents residents,
-    SiloAttester attester,
-    ReplicaFollower follower,
-    L1Follower l1,
-    RollupSettings rollup,
     PipelineOptions options,
-    ILocal<IBuildingReplica> replica,
     DutyScope scope)
     : IFlashblockPublisher, IDutyOwner, IProposer
 {
-    /// <summary>Longer than the time between two questions of a client that polls.</summary>
-    private static readonly TimeSpan Attention = TimeSpan.FromSeconds(30);
-
-    private readonly ProposerMachine _machine = new(rollup.Context, rollup.Timetable, slot, options.Proposer);
     private readonly TaskScheduler _turns = TaskScheduler.Current;
     private readonly CancellationTokenSource _ended = new();
-    private readonly List<ChunkProposal> _chunks = [];
-    private Hash256 _parent;
     private volatile bool _awaitsCheckpoint;
     private DateTimeOffset? _wake;
     private int _available = -1;
     private bool _mayRest;
-    private volatile bool _hasChunks;
     private volatile bool _hasBegun;
 
     /// <summary>The slot.</summary>
-    public ulong Slot => slot;
+    public ulong Slot => machine.Slot;
 
-    public bool NeedsIntent => ledger.NeedsIntent;
+    public bool NeedsIntent => signing.NeedsIntent;
 
     public bool AwaitsCheckpoint => _awaitsCheckpoint;
 
     /// <summary>Whether it has stopped because another activation goes on with the slot.</summary>
-    internal bool IsTakenOver { get; private set; }
+    internal bool IsTakenOver => signing.IsTakenOver || builder.IsOvertaken;
 
     /// <summary>How far it is.</summary>
-    internal ProposerState State => _machine.State;
-
-    /// <summary>
-    /// What waits to be built in. Messages from L1 go into the slot's first chunk, or into another slot.
-    /// </summary>
-    private int Waiting => replica.Node.Pool.Counts.Pending + (_hasChunks ? 0 : replica.Node.WaitingDeposits);
-
-    /// <summary>
-    /// For a while after a transaction empty chunks keep the pace. Where the chain may rest they do so for those who
-    /// look for its next block. They also do while the base fee is too high: only blocks lower it.
-    /// </summary>
-    private DateTimeOffset? NewestTransactionAt => replica.Node.AwaitsLowerBaseFee ? scope.Now
-        : options.LongestRest > TimeSpan.Zero && scope.Now - sync.AwaitedAt > Attention
-            ? DateTimeOffset.MinValue : follower.NewestTransactionAt;
-
-    private ProposerInput.TransactionsAvailable Available =>
-        new(Volatile.Read(ref _available), NewestTransactionAt, replica.Node.AwaitsLowerBaseFee);
-
-    /// <summary>A slot has one, also if it is resumed by a process with another setting.</summary>
-    private Address FeeRecipient =>
-        _chunks.Count > 0 ? _chunks[0].Header.Block.FeeRecipient : options.FeeRecipient ?? self;
+    internal ProposerState State => machine.State;
 
     public bool IsEnded => _ended.IsCancellationRequested || scope.Stopped.IsCancellationRequested;
 
-    private DateTimeOffset ReceiveDeadline => rollup.Timetable.Consensus.ReceiveDeadline(Slot);
+    private ProposerInput.TransactionsAvailable Available => demand.ToInput(Volatile.Read(ref _available));
 
     public void Dispose()
     {
@@ -130,7 +88,7 @@ internal sealed partial class ProposerDuty(
     {
         // Only what can change a decision makes a turn: that there is something, where there was too little.
         int needed = Math.Max(1, options.Proposer.MinTransactions);
-        int count = Waiting;
+        int count = demand.CountWaiting(builder.HasChunks);
         int before = Interlocked.Exchange(ref _available, count);
         if (_hasBegun && before < needed != count < needed)
         {
@@ -144,7 +102,8 @@ internal sealed partial class ProposerDuty(
         using Activity? span = scope.Runner.Trace(DutyKind.Sign, Slot);
 
         // The turns of a silo that dies are never run: who waits for one must still come to an end.
-        LedgerOutcome outcome = await InTurn(() => SignInTime(payload)).WaitAsync(cancellationToken);
+        LedgerOutcome outcome = await InTurn(() => signing.SignAsync(payload, _ended.Token))
+            .WaitAsync(cancellationToken);
         return outcome is LedgerOutcome.Signed signed ? signed.Signature : null;
     }
 
@@ -159,49 +118,28 @@ internal sealed partial class ProposerDuty(
 
     private async Task StartAsync()
     {
-        await handover.TakeOverAsync(Slot, self, ledger, _ended.Token);
-        if (options.LongestRest == TimeSpan.Zero || follower.NewestTransactionAt > scope.Now - Attention)
+        await signing.TakeOverAsync(_ended.Token);
+        if (demand.IsBusy)
         {
             // A resting chain writes nothing. Its first flashblock takes the term, as it does if this fails.
-            scope.Runner.Start(DutyKind.Propose, Slot, () => ledger.TakeTermAsync(Slot), this);
+            scope.Runner.Start(DutyKind.Propose, Slot, signing.TakeTermAsync, this);
         }
 
-        if (await replica.Node.FindResumptionAsync(Slot, self) is { } found)
+        if (await builder.ResumeAsync() is { } resumed)
         {
-            Resume(found);
+            Apply(resumed);
             Begin();
             return;
         }
 
         Begin();
         Apply(new ProposerInput.Tick());
-        if (await parentSearch.FindAsync(
-            ledger, buildsNow: false, () => State == ProposerState.Starting && !IsEnded, _ended.Token) is { } parent)
+        if (await builder.FindParentAsync(() => State == ProposerState.Starting && !IsEnded, _ended.Token)
+            is { } parent)
         {
-            (_parent, _mayRest) = (parent.Block.Hash, MayRestOn(parent.Block.Number));
-            Apply(new ProposerInput.ParentChosen(_parent, _mayRest));
+            _mayRest = demand.MayRestOn(parent.Block.Number, Slot);
+            Apply(new ProposerInput.ParentChosen(parent.Block.Hash, _mayRest));
         }
-    }
-
-    private bool MayRestOn(ulong block) =>
-        replica.Node.View.FindHeader(block) is { } header
-            && RestoredChain.HasBuilt(header, rollup.Timetable.Consensus, options.SignFrom)
-            && rollup.Timetable.Consensus.FrameStart(Slot) - DateTimeOffset.FromUnixTimeSeconds((long)header.Timestamp)
-                < options.LongestRest;
-
-    private void Resume(SlotResumption found)
-    {
-        LogResumed(scope.Logger, Slot, found.Chunks.Length, found.IsChunkOpen);
-        _parent = found.Block;
-        _chunks.AddRange(found.Chunks);
-        _hasChunks = _chunks.Count > 0;
-
-        Apply(new ProposerInput.Resumed(found.Block, found.Chunks, found.IsChunkOpen)
-        {
-            IsEnded = found.Proposed is not null || replica.Node.View.Views.Newest?.Proposal.Next.Slot > Slot,
-            IsChunkComplete = replica.Node.FindFlashblocks(Slot, (uint)found.Chunks.Length)
-                is [.., { Payload.IsLast: true }],
-        });
     }
 
     /// <summary>
@@ -210,7 +148,7 @@ internal sealed partial class ProposerDuty(
     /// </summary>
     private void Begin()
     {
-        _available = Waiting;
+        _available = demand.CountWaiting(builder.HasChunks);
         _hasBegun = true;
         Apply(Available);
     }
@@ -241,7 +179,7 @@ internal sealed partial class ProposerDuty(
             return;
         }
 
-        foreach (ProposerEffect effect in _machine.Apply(input, scope.Now))
+        foreach (ProposerEffect effect in machine.Apply(input, scope.Now))
         {
             Do(effect);
         }
@@ -266,7 +204,7 @@ internal sealed partial class ProposerDuty(
                 break;
             case ProposerEffect.EndSlot:
                 _awaitsCheckpoint = true;
-                pulse.OnBuilt(Slot);
+                messages.OnBuilt();
                 break;
             case ProposerEffect.RequestPublish publish:
                 Run(DutyKind.Publish, effect, () => Publish(publish));
@@ -318,7 +256,7 @@ internal sealed partial class ProposerDuty(
     /// <summary>Where the chain may rest, whether somebody looks for its next block decides about each chunk.</summary>
     private void NoteAttention()
     {
-        if (options.LongestRest > TimeSpan.Zero)
+        if (demand.MayRest)
         {
             Apply(Available);
         }
@@ -326,115 +264,19 @@ internal sealed partial class ProposerDuty(
 
     // What the machine wants.
 
-    private async Task Build(ProposerEffect.BuildChunk build)
-    {
-        bool begins = build is { Index: 0, IsResumed: false };
-        if (begins && !(replica.Node.TryBeginSlot(Slot) && await ChooseParentAsync(build)))
-        {
-            Apply(new ProposerInput.TooFewTransactions());
-            return;
-        }
-
-        Hash256 parent = _chunks.Count > 0 ? _chunks[^1].Header.Block.ComputeHash() : _parent;
-        BuildRequest request = new(
-            Slot,
-            build.Index,
-            parent,
-            self,
-            FeeRecipient,
-            build.Deadline,
-            build.MinTransactions,
-            build.IsLast,
-            build.IsResumed,
-            Math.Max(1, rollup.Timetable.ChunksPerSlot - build.SubSlot))
-        {
-            Beginning = build.Index == 0 && FindShownParent() is null
-                ? new(rollup.LocksNameBlobs, sync.IsOnlyProcess ? null : parentSearch.ShowsBy)
-                : null,
-        };
-        lists?.Open(build.Deadline, build.IsLast, this, _ended.Token);
-        BuildOutcome outcome = await replica.Node.BuildAsync(request, this, _ended.Token);
-        lists?.Close();
-        switch (outcome)
-        {
-            case BuildOutcome.Sealed sealedOne:
-                Apply(new ProposerInput.ChunkBuilt(sealedOne.Header, sealedOne.BlockHash, sealedOne.IsSlotFull));
-                break;
-            case BuildOutcome.TooFewTransactions:
-                Apply(new ProposerInput.TooFewTransactions());
-                break;
-            default:
-                if (outcome is BuildOutcome.StorageFailed failed)
-                {
-                    scope.Runner.Failures.Report(DutyKind.Build, Slot, failed.Message);
-                }
-                else if (outcome is not BuildOutcome.Stopped)
-                {
-                    LogNotBuilt(scope.Logger, Slot, build.Index, outcome.ToString());
-                }
-
-                // Only a successor can have shown this activation's flashblock before it did.
-                IsTakenOver |= outcome is BuildOutcome.Superseded
-                {
-                    Reason: FeedOutcome.Decided { Decision: FlashblockDecision.Duplicate },
-                };
-
-                // A replica that has stopped stores nothing either: whoever goes on with the slot completes the chunk,
-                // of which parts were shown.
-                // Neither may an activation that was taken over end the slot without that chunk.
-                Apply(IsTakenOver || outcome is BuildOutcome.StorageFailed or BuildOutcome.Stopped
-                    ? new ProposerInput.StorageFailed()
-                    : new ProposerInput.BuildFailed());
-                break;
-        }
-    }
-
-    /// <summary>The chain can move while a slot waits for its first transaction. False if the window is over.</summary>
-    private async Task<bool> ChooseParentAsync(ProposerEffect.BuildChunk first)
-    {
-        ParentChoice.Chosen? parent = await parentSearch.FindAsync(
-            ledger, buildsNow: true, () => scope.Now < first.Deadline && !IsEnded && FindShownParent() is null,
-            _ended.Token);
-        Hash256? block = FindShownParent() ?? parent?.Block.Hash;
-        _parent = block ?? _parent;
-        return block is not null;
-    }
-
-    /// <summary>Another activation can begin the slot first. The term then decides which of the two goes on.</summary>
-    private Hash256? FindShownParent() =>
-        replica.Node.FindFlashblocks(Slot, 0).FirstOrDefault()?.Payload.Base?.ParentHash;
+    private async Task Build(ProposerEffect.BuildChunk build) =>
+        Apply(await builder.BuildAsync(build, this, _ended.Token));
 
     private async Task Sign(Statement statement) =>
-        Apply(await SignInTime(statement) is LedgerOutcome.Signed signed ? new ProposerInput.Signed(
-            signed.Signature) : new ProposerInput.SigningRefused());
-
-    private Task<LedgerOutcome> SignInTime(Statement statement) => Reported(ledger.SignBefore(
-        scope.Runner, ReceiveDeadline, statement.Duty, rollup.Domains.MessageOf(statement),
-        cancellationToken: _ended.Token));
-
-    private Task<LedgerOutcome> SignInTime(FlashblockPayload flashblock) =>
-        Reported(ledger.SignBefore(scope.Runner, ReceiveDeadline, flashblock, _ended.Token));
-
-    private async Task<LedgerOutcome> Reported(Task<LedgerOutcome> signing)
-    {
-        LedgerOutcome outcome = await signing;
-        IsTakenOver |= outcome is LedgerOutcome.Refused { IsTakenOver: true };
-        if (outcome is LedgerOutcome.Failed failed && !IsEnded)
-        {
-            scope.Runner.Failures.Report(DutyKind.Sign, Slot, failed.Message);
-        }
-
-        return outcome;
-    }
+        Apply(await signing.SignAsync(statement, _ended.Token) is LedgerOutcome.Signed signed
+            ? new ProposerInput.Signed(signed.Signature)
+            : new ProposerInput.SigningRefused());
 
     private async Task Store(ChunkProposal proposal)
     {
-        AdoptOutcome outcome = await replica.Node.AdoptAsync(proposal);
-        if (outcome is AdoptOutcome.Adopted)
+        if (await builder.StoreAsync(proposal))
         {
-            _chunks.Add(proposal);
-            _hasChunks = true;
-            attester.OnOwn(proposal);
+            messages.OnStored(proposal);
 
             // The new head can have left a debt of slow gas, or have paid it off.
             Apply(Available);
@@ -442,13 +284,9 @@ internal sealed partial class ProposerDuty(
         }
         else
         {
-            ReportNotStored(outcome.ToString());
             Apply(new ProposerInput.StorageFailed());
         }
     }
-
-    private void ReportNotStored(string reason) => scope.Runner.Failures.Report(
-        DutyKind.Store, Slot, $"a signed message could not be stored and does not go out: {reason}");
 
     /// <summary>Follows L1 until it is clear what it has before the slot.</summary>
     private async Task SyncParent(CheckpointHeader header)
@@ -459,12 +297,12 @@ internal sealed partial class ProposerDuty(
 
         async Task<bool> TryAsync(int attempt)
         {
-            if (_machine.State != ProposerState.Collecting)
+            if (machine.State != ProposerState.Collecting)
             {
                 return true;
             }
 
-            if (await l1.FindStanding(header, scope.Now) is not { } standing)
+            if (await publication.FindStandingAsync(header) is not { } standing)
             {
                 return false;
             }
@@ -476,16 +314,10 @@ internal sealed partial class ProposerDuty(
 
     private async Task Publish(ProposerEffect.RequestPublish publish)
     {
-        await publication.SendAsync(publish, [.. _chunks.Take((int)publish.Header.Chunks)], _ended.Token);
+        await publication.SendAsync(publish, [.. builder.Chunks.Take((int)publish.Header.Chunks)], _ended.Token);
         residents.Leave(this);
     }
 
-    [LoggerMessage(1, LogLevel.Information, "Slot {Slot} resumes with {Chunks} chunks; one is open: {IsOpen}")]
-    private static partial void LogResumed(ILogger logger, ulong slot, int chunks, bool isOpen);
-
     [LoggerMessage(4, LogLevel.Warning, "Slot {Slot} is abandoned: {Reason}")]
     private static partial void LogAbandoned(ILogger logger, ulong slot, AbandonReason reason);
-
-    [LoggerMessage(5, LogLevel.Warning, "Chunk {Index} of slot {Slot} was not built: {Outcome}")]
-    private static partial void LogNotBuilt(ILogger logger, ulong slot, uint index, string outcome);
 }

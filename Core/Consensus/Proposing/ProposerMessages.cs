@@ -1,4 +1,6 @@
 using Cloud.Consensus.Duties;
+using Cloud.Consensus.Feed;
+using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Duties;
@@ -12,14 +14,22 @@ namespace Cloud.Consensus.Proposing;
 /// How a proposer's messages get to the others: to all silos without waiting, and to the grain that must have them.
 /// </summary>
 internal sealed partial class ProposerMessages(
+    ulong slot,
     IGossip gossip,
     IHandover handover,
-    ulong slot,
+    FeedReceiver receiver,
+    AgreementPulse pulse,
     RollupSettings rollup,
     PipelineOptions options,
     IChunkTallies chunkTallies,
     DutyScope scope)
 {
+    /// <summary>An own chunk is durable, so this silo's validators can attest it.</summary>
+    internal void OnStored(ChunkProposal proposal) => receiver.Attest(proposal);
+
+    /// <summary>The slot gets no more chunks, so the agreement can close it.</summary>
+    internal void OnBuilt() => pulse.OnBuilt(slot);
+
     internal void Send(Flashblock flashblock) => gossip.Announce(flashblock);
 
     internal Task Send(ChunkProposal proposal, CancellationToken cancellationToken)

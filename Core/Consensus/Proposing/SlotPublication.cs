@@ -1,5 +1,6 @@
 using Cloud.Consensus.Attesting;
 using Cloud.Consensus.Duties;
+using Cloud.Consensus.Feed;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
@@ -15,6 +16,7 @@ namespace Cloud.Consensus.Proposing;
 internal sealed class SlotPublication(
     ISigningLedger ledger,
     PublicationSender sender,
+    L1Follower l1,
     ulong slot,
     RollupSettings rollup,
     PipelineOptions options,
@@ -23,6 +25,9 @@ internal sealed class SlotPublication(
     ISlotTallies slotTallies,
     DutyScope scope)
 {
+    /// <inheritdoc cref="L1Follower.FindStanding"/>
+    internal Task<ParentStanding?> FindStandingAsync(CheckpointHeader own) => l1.FindStanding(own, scope.Now);
+
     /// <summary>Publishes the slot, where that is possible in time.</summary>
     /// <param name="publish">What the proposer's machine asks for.</param>
     /// <param name="chunks">The checkpoint's chunks, as far as they are here.</param>

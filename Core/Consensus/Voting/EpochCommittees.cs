@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.Consensus.Ports;
+using Cloud.Consensus.Members;
 using Cloud.Consensus.Settings;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Voting;
@@ -7,7 +7,7 @@ using Cloud.Protocol.Voting;
 namespace Cloud.Consensus.Voting;
 
 /// <summary>The committees of all epochs that have an undecided or unlocked slot. Not thread-safe.</summary>
-internal sealed class EpochCommittees(RollupSettings rollup, ICommittees committees)
+internal sealed class EpochCommittees(RollupSettings rollup, PromptCommittees committees)
 {
     // Until L1 has the next committee, all epochs of an outage are unknown, and asking for one activates a grain.
     private const int MaxUnknown = 4;

@@ -21,10 +21,10 @@ internal sealed partial class LockPacker(
     ILocal<IReplicaReader> replica,
     IChunkTallies chunkTallies,
     ISlotTallies slotTallies,
-    ILockArchive? archive,
     IValidatorKeys keys,
     PipelineOptions options,
-    DutyScope scope)
+    DutyScope scope,
+    ILockArchive? archive = null)
 {
     /// <summary>The blobs of a checkpoint; null while they cannot be packed.</summary>
     /// <param name="header">The checkpoint.</param>

@@ -5,37 +5,27 @@ using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Duties;
-using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Time;
 using Cloud.Protocol.Voting;
-using Cloud.Replica.ForkChoice;
-using Cloud.Replica.Node;
-using Cloud.Replica.Work;
-using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Voting;
 
-/// <summary>Has the local validators lock what is signed off, and takes the locks that come of it (rule 10).</summary>
+/// <summary>Has the local validators lock what is signed off (rule 10).</summary>
 /// <remarks>
 /// It runs in the silo's turns. The validators name the blobs that this process packs, and also those that the tally
 /// names for all members, because another quorum's certificate or another compressor gives other blobs.
 /// </remarks>
-internal sealed partial class LockVoter(
+internal sealed class LockVoter(
     Residents residents,
     CertificateBook certificates,
     LockPacker packer,
-    AgreementPulse pulse,
-    IWorkRunner work,
+    LockIntake intake,
     RollupSettings rollup,
-    ILocal<IVotingReplica> replica,
-    ICommittees committees,
     ISlotTallies slotTallies,
     Requests requests,
     DutyScope scope)
 {
     private readonly Dictionary<Hash256, Locking> _locking = [];
-    private readonly Dictionary<Hash256, ulong> _locked = [];
 
     internal void Step(Situation now, bool isBeat)
     {
@@ -45,11 +35,7 @@ internal sealed partial class LockVoter(
             _locking.Remove(done);
         }
 
-        foreach (Hash256 old in _locked.Keys.Where(
-            hash => _locked[hash] + ConsensusTimetable.LateSlots < now.Building).ToArray())
-        {
-            _locked.Remove(old);
-        }
+        intake.ForgetOld(now);
 
         // Also without a member here: the tally makes no lock until it is told the header, and the blobs are kept.
         foreach (CheckpointHeader header in due)
@@ -76,33 +62,6 @@ internal sealed partial class LockVoter(
         }
 
         return Task.CompletedTask;
-    }
-
-    /// <summary>A lock has reached the silo.</summary>
-    internal async Task Take(LockCertificate certificate)
-    {
-        (Hash256 checkpoint, ulong slot) = (certificate.Checkpoint.Hash, certificate.Checkpoint.Slot);
-        if (_locked.ContainsKey(checkpoint) || slot <= replica.Node.View.SettledSlot
-            || await committees.OfNearSlot(rollup, scope.Time, slot) is not Committee committee)
-        {
-            return;
-        }
-
-        CertificateCheck check = await work.Run(() => certificate.Check(rollup.Domains, committee));
-        if (check is not CertificateCheck.Valid)
-        {
-            LogRefused(scope.Logger, slot, check.ToString());
-        }
-        else if (await packer.ArchiveAsync(certificate, committee) && _locked.TryAdd(checkpoint, slot))
-        {
-            if (await replica.Node.LockArrivedAsync(certificate, certificates.ArrivedAt(checkpoint))
-                is ChainOutcome.LimitReached)
-            {
-                _locked.Remove(checkpoint);
-            }
-
-            pulse.Wake();
-        }
     }
 
     private void Start(Locking locking)
@@ -163,14 +122,11 @@ internal sealed partial class LockVoter(
         ImmutableArray<object> votes = [.. locking.Rounds.SelectMany(static round => round.Votes.Given)];
         foreach (object known in await requests.Ask(slotTallies.Count(header.Slot, votes, header)) ?? [])
         {
-            await (known is LockCertificate held ? Take(held)
+            await (known is LockCertificate held ? intake.Take(held)
                 : known is CheckpointAttestation vote ? Take(vote)
                 : Task.CompletedTask);
         }
     }
-
-    [LoggerMessage(1, LogLevel.Warning, "Rejected a lock on the checkpoint of slot {Slot}: {Reason}")]
-    private static partial void LogRefused(ILogger logger, ulong slot, string reason);
 
     private sealed record Round(LockedBlobs? Blobs, SigningRound<CheckpointAttestation> Votes)
     {

@@ -15,11 +15,11 @@ internal sealed class VoterCalls(
     Residents residents,
     VotingInbox inbox,
     CertificateBook certificates,
-    IsolatedVerdicts? isolated,
     IGossip gossip,
     ISlotTallies slotTallies,
     Requests requests,
-    DutyScope scope)
+    DutyScope scope,
+    IsolatedVerdicts? isolated = null)
 {
     private readonly Dictionary<Address, Calls> _voters = [];
     private readonly List<object> _outbox = [];

@@ -20,12 +20,13 @@ namespace Cloud.Consensus.Voting;
 /// <remarks>It runs in the silo's turns. Certificates of views come only from a tally that has stored them.</remarks>
 internal sealed partial class VotingInbox(
     CertificateBook certificates,
-    LockVoter locks,
+    LockVoter lockVoter,
+    LockIntake locks,
     AgreementPulse pulse,
     IWorkRunner work,
     RollupSettings rollup,
     ILocal<IVotingReplica> replica,
-    ICommittees committees,
+    PromptCommittees committees,
     DutyScope scope)
 {
     // Members repeat their skips with each heartbeat, and each check would recover a signature.
@@ -53,7 +54,7 @@ internal sealed partial class VotingInbox(
                 Ballot ballot => TakeAsync(ballot),
                 ViewCertificate certificate => TakeAsync(certificate),
                 Skip skip => TakeAsync(skip),
-                CheckpointAttestation named => locks.Take(named),
+                CheckpointAttestation named => lockVoter.Take(named),
                 CheckpointCertificate certificate => certificates.Take(certificate),
                 LockCertificate held => locks.Take(held),
                 _ => throw new InvalidOperationException("A message of an unknown kind."),

@@ -38,4 +38,6 @@ internal interface IReplicaReader
     Task<LockCertificate?> FindLockAsync(ulong slot);
 
     Task<L1Tip> FindL1TipAsync();
+
+    Task<CheckpointProposal?> FindProposalAsync(ulong slot, Hash256 checkpoint);
 }

@@ -63,7 +63,5 @@ internal interface IVotingReplica : IReplicaReader
     /// <summary>Why a member may not vote for a proposal's content now, for the log; null if it may.</summary>
     Task<string?> FindFaultAsync(Proposal proposal, ulong overdueBefore);
 
-    Task<CheckpointProposal?> FindProposalAsync(ulong slot, Hash256 checkpoint);
-
     Task<ChainOutcome> LockArrivedAsync(LockCertificate certificate, DateTimeOffset? attestedAt);
 }

@@ -19,14 +19,14 @@ public sealed class SiloStopTests
         await pipeline.StartAsync();
         await Until(() => pipeline.Genesis.Validators.All(validator => HostOf(pipeline, validator) is not null));
         SiloNode leaving = HostOf(pipeline, pipeline.ProposerOf(0))!;
-        Address[] guests = [.. leaving.Duties.Residents.Validators.Keys];
+        Address[] guests = [.. leaving.Residents.Validators.Keys];
         SiloNode[] staying = [.. pipeline.Nodes.Where(node => node != leaving)];
         Assert.NotEmpty(guests);
         await pipeline.StopAsync(leaving);
 
         // The silo does not wait for the calls that wake them, so one may still be on its way.
-        await Until(() => guests.All(validator => staying.Any(node => node.Duties.Residents.Validators.ContainsKey(validator))));
-        Assert.Empty(leaving.Duties.Residents.Validators);
+        await Until(() => guests.All(validator => staying.Any(node => node.Residents.Validators.ContainsKey(validator))));
+        Assert.Empty(leaving.Residents.Validators);
     }
 
     [Fact]
@@ -36,16 +36,16 @@ public sealed class SiloStopTests
         await pipeline.StartAsync();
         SiloNode staying = pipeline.Node();
         await pipeline.StopAsync(pipeline.Node(1));
-        await Until(() => staying.Duties.Residents.Validators.Count == 8);
+        await Until(() => staying.Residents.Validators.Count == 8);
 
         SiloNode back = await pipeline.RestartAsync();
-        await Until(() => (staying.Duties.Residents.Validators.Count, back.Duties.Residents.Validators.Count) == (4, 4));
+        await Until(() => (staying.Residents.Validators.Count, back.Residents.Validators.Count) == (4, 4));
 
         // A quorum is six: it takes both silos.
         ulong built = staying.Replica.View.Tips.Proposed.Number;
         await back.Replica.SubmitAsync(pipeline.Transfer(0, 0).Memory);
         await Until(() => staying.Replica.View.Tips.Attested.Number > built);
-        Assert.Equal(pipeline.Genesis.Validators.Order(), staying.Duties.Residents.Validators.Keys.Concat(back.Duties.Residents.Validators.Keys).Order());
+        Assert.Equal(pipeline.Genesis.Validators.Order(), staying.Residents.Validators.Keys.Concat(back.Residents.Validators.Keys).Order());
     }
 
     [Fact]
@@ -59,15 +59,15 @@ public sealed class SiloStopTests
         await Until(async () =>
         {
             await node.Replica.SubmitAsync(pipeline.Transfer(0, nonce++).Memory);
-            duty = node.Duties.Residents.Proposers.Find(duty => node.Replica.View.HasChunk(duty.Slot, 0) && node.Replica.FindFlashblocks(duty.Slot, 1).Length > 0 && !node.Replica.View.HasChunk(duty.Slot, 1));
+            duty = node.Residents.Proposers.Find(duty => node.Replica.View.HasChunk(duty.Slot, 0) && node.Replica.FindFlashblocks(duty.Slot, 1).Length > 0 && !node.Replica.View.HasChunk(duty.Slot, 1));
             return duty is not null;
         });
         node.Replica.Abort();
-        await Until(() => !node.Duties.Residents.Proposers.Contains(duty!));
+        await Until(() => !node.Residents.Proposers.Contains(duty!));
         Assert.False(pipeline.Keys.HasSigned(Duty.CheckpointAttestation(duty!.Slot, AttestationKind.Executed)));
     }
 
-    private static SiloNode? HostOf(RealTimePipeline pipeline, Address validator) => pipeline.Nodes.FirstOrDefault(node => node.Duties.Residents.Validators.ContainsKey(validator));
+    private static SiloNode? HostOf(RealTimePipeline pipeline, Address validator) => pipeline.Nodes.FirstOrDefault(node => node.Residents.Validators.ContainsKey(validator));
 
     private static Task Until(Func<bool> condition) => Until(() => Task.FromResult(condition()));
 

@@ -1,3 +1,4 @@
+using Cloud.Consensus.Members;
 using Cloud.Ethereum.Crypto;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Grains.Interfaces.Feed;
@@ -110,7 +111,7 @@ public sealed class BadMemberScenarios
     }
 
     private static Task UntilAllKnowAsync(SimulatedPipeline pipeline, Address member) => pipeline.Until(
-        () => Enumerable.Range(0, pipeline.Setup.Silos).All(silo => pipeline.Node(silo).Duties.Pulse.Now!.Skips
+        () => Enumerable.Range(0, pipeline.Setup.Silos).All(silo => pipeline.Service<AgreementPulse>(silo).Now!.Skips
             .ToString().Contains($"{member} stands in from {default(ViewId)}", StringComparison.Ordinal)),
         pipeline.Setup.Options.Heartbeat * 3,
         "every silo knowing the stand-in from genesis");

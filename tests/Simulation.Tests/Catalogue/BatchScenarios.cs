@@ -1,3 +1,4 @@
+using Cloud.Consensus.Batches;
 using Cloud.Ethereum.Primitives;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Validators;
@@ -83,7 +84,7 @@ public sealed class BatchScenarios
     [Fact]
     public void A_silo_that_has_the_certificate_before_the_batch_fetches_it_from_signers_although_the_producer_withholds_it() => Run(async pipeline =>
     {
-        int poor = Silos.MinBy(silo => pipeline.Node(silo).Duties.Residents.Validators.Count);
+        int poor = Silos.MinBy(silo => pipeline.Node(silo).Residents.Validators.Count);
         string name = pipeline.Node(poor).Name;
         int user = Enumerable.Range(0, 8).First(user => SiloOf(pipeline, ProducerOf(pipeline, user)) != poor);
         string producer = ProducerOf(pipeline, user).ToString();
@@ -96,7 +97,7 @@ public sealed class BatchScenarios
     [Fact]
     public void A_silo_that_gets_no_batch_at_all_follows_the_chain_all_the_same() => Run(async pipeline =>
     {
-        int poor = Silos.MinBy(silo => pipeline.Node(silo).Duties.Residents.Validators.Count);
+        int poor = Silos.MinBy(silo => pipeline.Node(silo).Residents.Validators.Count);
         string name = pipeline.Node(poor).Name;
         pipeline.Lose = message => (message.Method == nameof(IValidatorGrain.RequestBatch) && message.From == name) || (Is(message, FeedStreams.Batches) && message.To == name);
         int user = Enumerable.Range(0, 8).First(user => SiloOf(pipeline, ProducerOf(pipeline, user)) != poor);
@@ -291,15 +292,15 @@ public sealed class BatchScenarios
 
     private static Address ProducerOf(SimulatedPipeline pipeline, int user) => AccountPartition.ProducerOf(pipeline.CommitteeOf(1), SimulatedPipeline.AddressOf(user));
 
-    private static int SiloOf(SimulatedPipeline pipeline, Address member) => Silos.First(silo => pipeline.Node(silo).Duties.Residents.Validators.ContainsKey(member));
+    private static int SiloOf(SimulatedPipeline pipeline, Address member) => Silos.First(silo => pipeline.Node(silo).Residents.Validators.ContainsKey(member));
 
     /// <summary>A producer, and a member in another silo.</summary>
     private static (ForgedBatches Producer, Address Member) Apart(SimulatedPipeline pipeline) =>
         (new ForgedBatches(pipeline, pipeline.Validators[0]), pipeline.Validators.First(member => SiloOf(pipeline, member) != SiloOf(pipeline, pipeline.Validators[0])));
 
     private static Task<Batch?> Tell(SimulatedPipeline pipeline, int silo, BatchCertificate certificate, Batch batch) =>
-        pipeline.Node(silo).Duties.Turns.InTurn(
-            () => pipeline.Node(silo).Duties.Batches!.Certified.TakeAsync(certificate, batch));
+        pipeline.Node(silo).Turns.InTurn(
+            () => pipeline.Service<CertifiedBatches>(silo).TakeAsync(certificate, batch));
 
     private static TransactionStatus? StatusOf(SimulatedPipeline pipeline, int silo, Hash256 hash) => pipeline.Replica(silo).FindReport(hash)?.Status;
 

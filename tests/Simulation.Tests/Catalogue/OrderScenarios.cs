@@ -388,7 +388,7 @@ public sealed class OrderScenarios
         AccountPartition.ProducerOf(pipeline.CommitteeOf(1), SimulatedPipeline.AddressOf(user));
 
     private static IEnumerable<Address> Members(SimulatedPipeline pipeline, int silo) =>
-        pipeline.Node(silo).Duties.Residents.Validators.Keys;
+        pipeline.Node(silo).Residents.Validators.Keys;
 
     private static int SiloOf(SimulatedPipeline pipeline, Address member) =>
         Silos.First(silo => Members(pipeline, silo).Contains(member));

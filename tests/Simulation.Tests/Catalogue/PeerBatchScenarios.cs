@@ -127,7 +127,7 @@ public sealed class PeerBatchScenarios
         p.Links.Separate(Soon, home);
         Assert.Null(await AskAsync());
 
-        Task<Batch[]?> AskAsync() => p.Node(home).Duties.Turns.InTurn(
+        Task<Batch[]?> AskAsync() => p.Node(home).Turns.InTurn(
             () => p.Network(home).BatchMembers.RequestNewestLists(p.Validators.Remove(p.ProposerOf(1)), 1)[0]);
     });
 

@@ -1,3 +1,4 @@
+using Cloud.Consensus.Members;
 using Cloud.Ethereum.Primitives;
 using Cloud.Execution.State;
 using Cloud.Grains.Interfaces.Validators;
@@ -125,7 +126,7 @@ public sealed class ReorgScenarios
             pipeline.LoseReplica(0);
             pipeline.L1.Displace(pipeline.Chain.DepositDepth, new InboxMessage(0, to, to, 2, 100_000, default));
             await pipeline.Restart(0);
-            await pipeline.Until(() => pipeline.Node(0).Duties.Pulse.Now?.Chain.Anchor.Hash == locked.Hash);
+            await pipeline.Until(() => pipeline.Service<AgreementPulse>(0).Now?.Chain.Anchor.Hash == locked.Hash);
 
             await pipeline.SettleAsync();
             Assert.DoesNotContain(pipeline.Landed(), landed => landed.Header == locked);

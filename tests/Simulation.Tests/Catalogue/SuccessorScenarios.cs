@@ -1,3 +1,4 @@
+using Cloud.Consensus.Members;
 using Cloud.Network.Gossiping;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Flashblocks;
@@ -250,7 +251,7 @@ public sealed class SuccessorScenarios
         /// <summary>The proposal of the chunk that the slot before has left.</summary>
         internal Proposal Earlier()
         {
-            CandidateChunk chunk = _pipeline.Node(0).Duties.Pulse.Now!.Chain.Chunks[0];
+            CandidateChunk chunk = _pipeline.Service<AgreementPulse>(0).Now!.Chain.Chunks[0];
             CheckpointHeader header = CheckpointAssembly.HeaderOf(_pipeline.Timetable, Empty.Base, [chunk], default);
             return Proposal.Of(new ViewId(Faulty - 1, 0), Empty.Previous, [header], isLast: false);
         }

@@ -234,7 +234,7 @@ public sealed class TransportScenarios
     public void A_silo_that_comes_back_gets_its_share_of_the_validators() => PipelineTest.Run(
         async pipeline =>
         {
-            int Hosted(int silo) => pipeline.Node(silo).Duties.Residents.Validators.Count;
+            int Hosted(int silo) => pipeline.Node(silo).Residents.Validators.Count;
             await pipeline.UntilSlot(1);
             pipeline.Kill(2);
             await pipeline.Until(() => Hosted(0) + Hosted(1) == 9);
@@ -287,6 +287,6 @@ public sealed class TransportScenarios
         pipeline.Load(12);
         await pipeline.UntilSlot(3, TimeSpan.FromSeconds(1.5));
         return pipeline.Context.Silos.Single(
-            silo => pipeline.Node(silo.Number).Duties.Residents.Proposers.Exists(duty => duty.Slot == 3));
+            silo => pipeline.Node(silo.Number).Residents.Proposers.Exists(duty => duty.Slot == 3));
     }
 }

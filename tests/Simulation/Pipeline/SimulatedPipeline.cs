@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using Cloud.Consensus.Members;
 using Cloud.Consensus.Node;
 using Cloud.Consensus.Settings;
 using Cloud.Deployment.Genesis;
@@ -252,6 +253,10 @@ public sealed partial class SimulatedPipeline
     /// <returns>The node of its present life.</returns>
     public SiloNode Node(int silo) => Context.Silos[silo].Services.GetRequiredService<SiloNode>();
 
+    /// <summary>A service of a silo's present life.</summary>
+    internal T Service<T>(int silo)
+        where T : notnull => Context.Silos[silo].Services.GetRequiredService<T>();
+
     /// <summary>A silo's replica; of its last life while it is down.</summary>
     /// <param name="silo">Its number.</param>
     /// <returns>The replica.</returns>
@@ -449,7 +454,7 @@ public sealed partial class SimulatedPipeline
 
     /// <summary>Whether a lock has outlived all copies of its blocks, as it can here without an archive.</summary>
     private bool HasLostLockedBlocks => Context.Silos.All(
-        static silo => silo.Services.GetRequiredService<SiloDuties>().Pulse.Now?.Chain is { } chain
+        static silo => silo.Services.GetRequiredService<AgreementPulse>().Now?.Chain is { } chain
             && chain.Anchor.NextSlot > chain.Ground.NextSlot);
 
     /// <summary>Kills a silo, as a process is killed.</summary>

@@ -9,8 +9,8 @@ using Cloud.Replica.Work;
 
 namespace Cloud.Consensus.Batches;
 
-/// <summary>Looks up the committees that a list names, and applies <see cref="ListRules"/>.</summary>
-internal sealed class ListChecker(
+/// <summary>Checks the content of a batch, or of a list with the committees that it names.</summary>
+internal sealed class BatchChecker(
     BatchValidator validator,
     IWorkRunner work,
     RollupSettings rollup,
@@ -19,7 +19,12 @@ internal sealed class ListChecker(
     TimeProvider time)
 {
     /// <returns>Null if a member may vote for it.</returns>
-    internal async Task<BatchRefusal?> CheckAsync(Batch batch)
+    internal Task<BatchRefusal?> CheckAsync(Batch batch, BatchHeader header) =>
+        header.Listing is not null && batch.Header == header
+            ? CheckListAsync(batch)
+            : work.Run(() => validator.Validate(batch, header));
+
+    private async Task<BatchRefusal?> CheckListAsync(Batch batch)
     {
         if (BatchList.Of(batch) is not { } list)
         {

@@ -3,7 +3,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Validation;
 
-namespace Cloud.Consensus.Voting;
+namespace Cloud.Consensus.Members;
 
 /// <summary>Lookups for the agreement, which asks again with each heartbeat. A late answer counts as unknown.</summary>
 /// <remarks>One lost call would otherwise keep a process from voting until Orleans gives up, after 30 s.</remarks>
