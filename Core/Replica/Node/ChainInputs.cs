@@ -198,7 +198,8 @@ internal sealed class ChainInputs(
                 MayGiveUpFrom = block.Timestamp >= _l1KnownFrom ? DateTimeOffset.MinValue : MayGiveUpFrom;
                 foreach (RollupChange.CheckpointLanded landed in block.Changes.OfType<RollupChange.CheckpointLanded>())
                 {
-                    SkipReason? skipped = step.Effects.OfType<ChainEffect.CheckpointSkipped>().FirstOrDefault(effect => effect.Number == landed.Number)?.Reason;
+                    SkipReason? skipped = step.Effects.OfType<ChainEffect.CheckpointSkipped>()
+                        .FirstOrDefault(effect => effect.Number == landed.Number)?.Reason;
                     journal.Raise(new ReplicaEvent.CheckpointLanded(landed.Number, landed.Header, skipped), now);
                 }
             }

@@ -59,7 +59,9 @@ public sealed class AgreedChainTests
         _d.Agree(Own(2), isCommit: true);
 
         Assert.Equal(_one[1].Block, _d.Tips.Committed);
-        Assert.Equal((false, adopted == 3), (_d.Tips.Checkpoints.IsRuledOut(First(2).Hash), _d.Tips.Checkpoints.IsRuledOut(First(3).Hash)));
+        Assert.Equal(
+            (false, adopted == 3),
+            (_d.Tips.Checkpoints.IsRuledOut(First(2).Hash), _d.Tips.Checkpoints.IsRuledOut(First(3).Hash)));
     }
 
     [Theory]
