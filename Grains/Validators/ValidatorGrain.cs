@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Attesting;
-using Cloud.Consensus.Batches;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Feed;
 using Cloud.Consensus.Members;
@@ -57,7 +56,7 @@ internal sealed partial class ValidatorGrain(
     DutyRunner duties,
     TimeProvider time,
     ILogger<ValidatorGrain> logger,
-    SiloBatches? batches = null) : Grain, IValidatorGrain
+    IBatchDuties? batches = null) : Grain, IValidatorGrain
 {
     private readonly SortedDictionary<ulong, ProposerDuty> _duties = [];
     private Address _self;
@@ -66,8 +65,7 @@ internal sealed partial class ValidatorGrain(
     private SigningLedger? _ledger;
     private Member? _member;
     private Voter? _voter;
-    private BatchSigner? _batchSigner;
-    private BatchProducer? _batchProducer;
+    private IBatchMember? _batchMember;
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
@@ -83,12 +81,7 @@ internal sealed partial class ValidatorGrain(
                 transport.Signing, logger);
             _member = node.NewMember(_self, _ledger);
             _voter = node.NewVoter(_self, _ledger);
-            if (keys.Find(_self) is { } key && batches is not null)
-            {
-                _batchSigner = node.NewBatchSigner(_ledger, key);
-                _batchProducer = node.NewBatchProducer(_self, _ledger);
-            }
-
+            _batchMember = keys.Find(_self) is { } key ? batches?.NewMember(_self, _ledger, key) : null;
             JoinSilo();
         }
 
@@ -98,7 +91,7 @@ internal sealed partial class ValidatorGrain(
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
         residents.Leave(_self);
-        _batchProducer?.End();
+        _batchMember?.End();
         if (transport.Membership.HasPeers && reason.ReasonCode == DeactivationReasonCode.ShuttingDown
             && keys.Find(_self) is not null)
         {
@@ -214,7 +207,7 @@ internal sealed partial class ValidatorGrain(
     }
 
     public Task<BatchSignature> RequestBatchSignature(BatchProposal proposal) =>
-        _batchSigner?.SignAsync(proposal).Map(ToReply) ?? Task.FromResult(BatchSignature.Of(
+        _batchMember?.SignAsync(proposal).Map(ToReply) ?? Task.FromResult(BatchSignature.Of(
             batches is null ? new BatchRefusal(BatchFault.OtherRollup, "this rollup has no batches") : new BatchRefusal(BatchFault.NotReady, "this process does not sign for the validator")));
 
     public Task<ServedBatch> RequestBatch(Hash256 hash, ulong expiry) =>
@@ -317,10 +310,7 @@ internal sealed partial class ValidatorGrain(
             residents.Join(_self, validators.Find(_self));
         }
 
-        if (_batchProducer is not null)
-        {
-            batches!.Join(_self, _batchProducer);
-        }
+        _batchMember?.Join();
     }
 
     /// <summary>The reply of a grain whose key names no validator of this rollup.</summary>

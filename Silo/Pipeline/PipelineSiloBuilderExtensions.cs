@@ -1,4 +1,3 @@
-using Cloud.Consensus.Batches;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Node;
@@ -73,7 +72,16 @@ internal static class PipelineSiloBuilderExtensions
             services.GetRequiredService<TimeProvider>(),
             LoggerOf(services),
             services.GetRequiredService<SiloTurns>().Stopped));
-        services.AddCommitteeDuties(rollup, transport.Options);
+        services.AddCommitteeDuties(transport.Options);
+        if (rollup.Batches is not null)
+        {
+#if BATCHES
+            Cloud.Batches.BatchDuties.AddTo(services, rollup.Batches);
+#else
+            throw new NotSupportedException("The rollup has certified batches, and this build has left them out.");
+#endif
+        }
+
         services.AddSingleton(static services => new SiloNode(services));
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(
             static provider => provider.GetRequiredService<SiloNode>());

@@ -9,7 +9,7 @@ public sealed partial class LayoutTests
     private static readonly string[] Order =
     [
         "Ethereum", "Protocol", "Client", "Storage", "Duties", "Execution", "L1", "Bridge", "Deployment", "Settlement",
-        "Legacy", "GplContracts", "Traffic", "Replica", "Builder", "Consensus", "Network", "Tenants",
+        "Legacy", "GplContracts", "Traffic", "Replica", "Builder", "Consensus", "Network", "Batches", "Tenants",
         "Grains.Interfaces", "Grains", "Gateway", "Migrations", "Silo", "Cli", "DevNet", "Testing", "Host",
     ];
 
@@ -33,6 +33,19 @@ public sealed partial class LayoutTests
         }
 
         Assert.Empty(violations);
+    }
+
+    [Fact]
+    public void Only_the_start_of_a_silo_names_the_project_for_batches()
+    {
+        Assert.Equal(
+            ["Silo"],
+            Repository.ProductProjects.Where(one => References(one.Value).Contains("Batches")).Select(one => one.Key));
+        Assert.Equal(
+            ["Silo/Pipeline/PipelineSiloBuilderExtensions.cs"],
+            Repository.ProductProjects.Keys.Except(["Batches"]).SelectMany(Repository.SourceFiles)
+                .Where(source => File.ReadAllText(source).Contains("Cloud.Batches", StringComparison.Ordinal))
+                .Select(Repository.Relative));
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Attesting;
-using Cloud.Consensus.Batches;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
@@ -32,12 +31,8 @@ internal sealed partial class FeedReceiver(
     ICommittees committees,
     SiloTurns turns,
     DutyScope scope,
-    SiloBatches? batches = null)
+    IBatchDuties? batches = null)
 {
-    /// <summary>For the silo's turns, where the rollup has batches.</summary>
-    private FlashblockFiller Filler =>
-        field ??= new FlashblockFiller(batches!.Certified, TakeFlashblock, options, scope);
-
     /// <summary>Whether the rollup has certified batches. Without them their gossip must not be passed in.</summary>
     internal bool HasBatches => batches is not null;
 
@@ -77,7 +72,7 @@ internal sealed partial class FeedReceiver(
         {
             Batch? batch = messages is [_, var second] ? Read<Batch>(second) : null;
             turns.StartInTurn(
-                DutyKind.Batch, certificate.Header.Round.Slot, () => batches!.Certified.TakeAsync(certificate, batch));
+                DutyKind.Batch, certificate.Header.Round.Slot, () => batches!.TakeAsync(certificate, batch));
         }
 
         return Task.CompletedTask;
@@ -85,7 +80,7 @@ internal sealed partial class FeedReceiver(
 
     /// <summary>Checks and stores a batch or list that has no certificate yet. Null when it is durable.</summary>
     internal Task<BatchRefusal?> StoreBatchAsync(BatchProposal proposal, Batch batch) =>
-        batches!.Intake.StoreAsync(proposal, batch);
+        batches!.StoreAsync(proposal, batch);
 
     internal Task TakeListed(ImmutableArray<byte[]> messages)
     {
@@ -93,7 +88,7 @@ internal sealed partial class FeedReceiver(
         {
             if (Read<ListedFlashblock>(encoded) is { } listed)
             {
-                turns.InTurn(DutyKind.Import, null, () => Filler.Take(listed));
+                turns.InTurn(DutyKind.Import, null, () => batches!.Take(listed, TakeFlashblock));
             }
         }
 
@@ -110,7 +105,8 @@ internal sealed partial class FeedReceiver(
                     await TakeFlashblock(flashblock);
                     break;
                 case { } flashblock:
-                    turns.InTurn(DutyKind.Import, flashblock.Payload.Slot, () => Filler.Take(flashblock));
+                    turns.InTurn(
+                        DutyKind.Import, flashblock.Payload.Slot, () => batches!.Take(flashblock, TakeFlashblock));
                     break;
                 default:
                     break;

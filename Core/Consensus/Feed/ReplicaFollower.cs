@@ -1,5 +1,4 @@
 using Cloud.Consensus.Attesting;
-using Cloud.Consensus.Batches;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
@@ -20,7 +19,7 @@ internal sealed class ReplicaFollower(
     IArchive archive,
     ISlasher slasher,
     DutyScope scope,
-    SiloBatches? batches = null)
+    IBatchDuties? batches = null)
 {
     private long _newestTransaction;
 

@@ -1,5 +1,4 @@
 using Cloud.Consensus.Attesting;
-using Cloud.Consensus.Batches;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Feed;
 using Cloud.Consensus.Members;
@@ -19,8 +18,7 @@ namespace Cloud.Consensus.Node;
 internal static class DutyServices
 {
     /// <summary>The caller adds the ports, the settings, and the <see cref="DutyScope"/> with its turns.</summary>
-    internal static void AddCommitteeDuties(
-        this IServiceCollection services, RollupSettings rollup, PipelineOptions options)
+    internal static void AddCommitteeDuties(this IServiceCollection services, PipelineOptions options)
     {
         services.AddSingleton<LocalReplica>()
             .Forward<LocalReplica, ILocal<IReplicaReader>>(static replica => replica)
@@ -61,19 +59,14 @@ internal static class DutyServices
         services.AddLoop<L1Follower>(DutyKind.FollowL1, static duty => duty.RunAsync);
         services.AddLoop<ReplicaFollower>(DutyKind.FollowReplica, static duty => duty.RunAsync);
         services.AddLoop<BacklogSync>(DutyKind.Import, static duty => duty.IsNeeded ? duty.RunAsync : null);
-        if (rollup.Batches is { } validator)
-        {
-            services.AddSingleton(validator)
-                .AddSingleton<BatchChecker>().AddSingleton<BatchIntake>().AddSingleton<CertifiedBatches>();
-            services.AddLoop<SiloBatches>(DutyKind.Batch, static duty => duty.RunAsync);
-        }
     }
+
+    /// <summary>Adds a duty with a loop, which runs in the silo's turns for as long as the silo does.</summary>
+    internal static void AddLoop<T>(
+        this IServiceCollection services, DutyKind kind, Func<T, Func<CancellationToken, Task>?> body)
+        where T : class => services.AddSingleton<T>().Forward<T, SiloDuties.Loop>(duty => new(kind, () => body(duty)));
 
     private static IServiceCollection Forward<TFrom, TTo>(this IServiceCollection services, Func<TFrom, TTo> select)
         where TFrom : notnull
         where TTo : class => services.AddSingleton(all => select(all.GetRequiredService<TFrom>()));
-
-    private static void AddLoop<T>(
-        this IServiceCollection services, DutyKind kind, Func<T, Func<CancellationToken, Task>?> body)
-        where T : class => services.AddSingleton<T>().Forward<T, SiloDuties.Loop>(duty => new(kind, () => body(duty)));
 }

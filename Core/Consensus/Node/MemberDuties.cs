@@ -1,5 +1,5 @@
 using Cloud.Consensus.Attesting;
-using Cloud.Consensus.Batches;
+using Cloud.Consensus.Ports;
 using Cloud.Consensus.Proposing;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
@@ -11,30 +11,23 @@ namespace Cloud.Consensus.Node;
 
 /// <summary>Makes what a validator's grain runs, in a turn of that grain, whose scheduler each keeps.</summary>
 /// <remarks>The arguments are what belongs to the validator or the slot. The silo's services supply the rest.</remarks>
-internal sealed class MemberDuties(IServiceProvider services, RollupSettings rollup, PipelineOptions options)
+internal sealed class MemberDuties(
+    IServiceProvider services, RollupSettings rollup, PipelineOptions options, IBatchDuties? batches = null)
 {
     internal Member NewMember(Address self, ISigningLedger ledger) => New<Member>(self, ledger);
 
     internal Voter NewVoter(Address self, ISigningLedger ledger) => New<Voter>(self, ledger);
 
-    internal BatchSigner NewBatchSigner(ISigningLedger ledger, IValidatorSigner key) => New<BatchSigner>(ledger, key);
-
-    internal BatchProducer NewBatchProducer(Address self, ISigningLedger ledger) =>
-        New<BatchProducer>(self, New<BatchCertifier>(ledger));
-
     internal ProposerDuty NewProposer(Address self, ISigningLedger ledger, ulong slot)
     {
         ParentSearch parents = New<ParentSearch>(slot, self, ledger);
-        SlotBuilder builder = rollup.Batches is null
+        SlotBuilder builder = batches is null
             ? New<SlotBuilder>(slot, self, parents)
-            : New<SlotBuilder>(slot, self, parents, NewListProposer(self, ledger, slot));
+            : New<SlotBuilder>(slot, self, parents, batches.NewProposer(self, ledger, slot));
         return New<ProposerDuty>(
             new ProposerMachine(rollup.Context, rollup.Timetable, slot, options.Proposer), builder,
             New<ProposerSigning>(slot, self, ledger), New<ProposerMessages>(slot), New<SlotPublication>(slot, ledger));
     }
-
-    private ListProposer NewListProposer(Address self, ISigningLedger ledger, ulong slot) =>
-        New<ListProposer>(slot, self, New<BatchCertifier>(ledger), New<ListRecovery>(slot, ledger));
 
     private T New<T>(params object[] own) => ActivatorUtilities.CreateInstance<T>(services, own);
 }

@@ -1,4 +1,3 @@
-using Cloud.Consensus.Batches;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Duties;
@@ -23,7 +22,7 @@ internal sealed partial class SlotBuilder(
     PipelineOptions options,
     ILocal<IBuildingReplica> replica,
     DutyScope scope,
-    ListProposer? lists = null)
+    IListProposer? lists = null)
 {
     private readonly List<ChunkProposal> _chunks = [];
     private Hash256 _parent;

@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using Cloud.Consensus.Batches;
 using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Feed;

@@ -1,4 +1,4 @@
-using Cloud.Consensus.Batches;
+using Cloud.Batches;
 using Cloud.Ethereum.Primitives;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Validators;

@@ -8,7 +8,7 @@ using Cloud.Protocol.Committees;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Node;
 
-namespace Cloud.Consensus.Batches;
+namespace Cloud.Batches;
 
 /// <summary>
 /// One member's batches, one after the other: bundled, stored, signed, certified, announced. In the turns of its grain.

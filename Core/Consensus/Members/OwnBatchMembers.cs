@@ -2,7 +2,7 @@ using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Protocol.Batches;
 
-namespace Cloud.Consensus.Batches;
+namespace Cloud.Consensus.Members;
 
 /// <summary>The members of this installation. A request has no body: each silo fetches that once.</summary>
 internal sealed class OwnBatchMembers(IValidators validators) : IBatchMembers

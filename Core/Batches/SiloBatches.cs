@@ -6,7 +6,7 @@ using Cloud.Protocol.Batches;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Node;
 
-namespace Cloud.Consensus.Batches;
+namespace Cloud.Batches;
 
 /// <summary>
 /// A silo's part in certified batches: what its members share, and which of them has something to bundle. Safe for

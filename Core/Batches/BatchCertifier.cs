@@ -9,7 +9,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Replica.Node;
 using Microsoft.Extensions.Logging;
 
-namespace Cloud.Consensus.Batches;
+namespace Cloud.Batches;
 
 /// <summary>Gets a member's batch or list stored, signed, certified and announced. In the turns of its grain.</summary>
 internal sealed partial class BatchCertifier(

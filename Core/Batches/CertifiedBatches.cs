@@ -10,7 +10,7 @@ using Cloud.Replica.Node;
 using Cloud.Replica.Work;
 using Microsoft.Extensions.Logging;
 
-namespace Cloud.Consensus.Batches;
+namespace Cloud.Batches;
 
 /// <summary>Certificates of batches and lists that reach a silo: each is checked once, gets its content, and is told to the others while they need it. For the silo's turns.</summary>
 internal sealed partial class CertifiedBatches(

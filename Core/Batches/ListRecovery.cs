@@ -5,7 +5,7 @@ using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Replica.Node;
 
-namespace Cloud.Consensus.Batches;
+namespace Cloud.Batches;
 
 /// <summary>Finds the lists that another activation of a slot's proposer has signed. In the proposer's turns.</summary>
 internal sealed class ListRecovery(

@@ -7,7 +7,7 @@ using Cloud.Protocol.Time;
 using Cloud.Replica.Node;
 using Cloud.Replica.Work;
 
-namespace Cloud.Consensus.Batches;
+namespace Cloud.Batches;
 
 /// <summary>Checks the content of a batch, or of a list with the committees that it names.</summary>
 internal sealed class BatchChecker(

@@ -8,7 +8,7 @@ using Cloud.Protocol.Committees;
 using Cloud.Replica.Batches;
 using Cloud.Replica.Node;
 
-namespace Cloud.Consensus.Batches;
+namespace Cloud.Batches;
 
 /// <summary>Proposes a slot's lists, one after the other, while a chunk is built. In the proposer's turns.</summary>
 /// <remarks>
@@ -24,7 +24,7 @@ internal sealed class ListProposer(
     PipelineOptions options,
     ILocal<IBuildingReplica> replica,
     ICommittees committees,
-    DutyScope scope)
+    DutyScope scope) : IListProposer
 {
     private readonly ListRules _rules = validator.Lists;
 
@@ -41,8 +41,7 @@ internal sealed class ListProposer(
 
     private uint NextHeight => replica.Node.Lists!.NewestOf(slot)?.Header.Listing!.Height + 1 ?? 0;
 
-    /// <summary>A chunk is built from now until a deadline.</summary>
-    internal void Open(DateTimeOffset deadline, bool isLast, IDutyOwner owner, CancellationToken ended)
+    public void Open(DateTimeOffset deadline, bool isLast, IDutyOwner owner, CancellationToken ended)
     {
         _chunk = (deadline, isLast);
         if (!_isRunning)
@@ -51,8 +50,7 @@ internal sealed class ListProposer(
         }
     }
 
-    /// <summary>The chunk has ended. A list that is under way goes on, for the next one.</summary>
-    internal void Close() => _chunk = null;
+    public void Close() => _chunk = null;
 
     private async Task RunAsync(CancellationToken ended)
     {

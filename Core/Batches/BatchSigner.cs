@@ -6,7 +6,7 @@ using Cloud.Duties.Alarms;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
 
-namespace Cloud.Consensus.Batches;
+namespace Cloud.Batches;
 
 /// <summary>
 /// A member's word that a batch is stored: first its silo's disk, then its ledger, and only then its keys. In the turns

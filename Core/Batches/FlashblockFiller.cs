@@ -5,33 +5,32 @@ using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Microsoft.Extensions.Logging;
 
-namespace Cloud.Consensus.Batches;
+namespace Cloud.Batches;
 
 /// <summary>Fills the transactions into flashblocks that list batches, and passes all flashblocks on in the order in which they came. For the silo's turns.</summary>
-internal sealed partial class FlashblockFiller(
-    CertifiedBatches batches, Func<Flashblock, Task> take, PipelineOptions options, DutyScope scope)
+internal sealed partial class FlashblockFiller(CertifiedBatches batches, PipelineOptions options, DutyScope scope)
 {
     private Task _last = Task.CompletedTask;
 
-    internal void Take(Flashblock flashblock) =>
-        Enqueue(flashblock.Payload.Slot, Task.FromResult<Flashblock?>(flashblock));
+    internal void Take(Flashblock flashblock, Func<Flashblock, Task> pass) =>
+        Enqueue(flashblock.Payload.Slot, Task.FromResult<Flashblock?>(flashblock), pass);
 
     /// <summary>One whose batches do not come in time is left out: the replica sees the gap, and pulls it whole from its chunk's grain.</summary>
-    internal void Take(ListedFlashblock listed) =>
-        Enqueue(null, FillAsync(listed).Within(options.ResendAfter, scope));
+    internal void Take(ListedFlashblock listed, Func<Flashblock, Task> pass) =>
+        Enqueue(null, FillAsync(listed).Within(options.ResendAfter, scope), pass);
 
-    private void Enqueue(ulong? slot, Task<Flashblock?> filled)
+    private void Enqueue(ulong? slot, Task<Flashblock?> filled, Func<Flashblock, Task> pass)
     {
         Task before = _last;
-        _last = scope.Runner.RunAsync(DutyKind.Import, slot, () => PassAsync(before, filled));
+        _last = scope.Runner.RunAsync(DutyKind.Import, slot, () => PassAsync(before, filled, pass));
     }
 
-    private async Task PassAsync(Task before, Task<Flashblock?> filled)
+    private static async Task PassAsync(Task before, Task<Flashblock?> filled, Func<Flashblock, Task> pass)
     {
         await before.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         if (await filled is { } flashblock)
         {
-            await take(flashblock);
+            await pass(flashblock);
         }
     }
 

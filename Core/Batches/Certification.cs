@@ -1,4 +1,4 @@
-namespace Cloud.Consensus.Batches;
+namespace Cloud.Batches;
 
 /// <summary>How the request for a certificate has ended.</summary>
 internal enum Certification

@@ -6,7 +6,7 @@ using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
 using Cloud.Replica.Node;
 
-namespace Cloud.Consensus.Batches;
+namespace Cloud.Batches;
 
 /// <summary>Checks, fetches and stores the batches and lists that the members of a silo are asked to sign, once for all of them. Safe for several threads.</summary>
 internal sealed class BatchIntake(
