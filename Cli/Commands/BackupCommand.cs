@@ -62,7 +62,7 @@ internal static class BackupCommand
             string? store = arguments.GetValue(snapshot);
             using FailoverJsonRpc? rpc = store is null ? null : L1Options.Connect(terminal, arguments.GetValue(l1));
             RollupDeployment? restored = null;
-            if ((store is not null && rpc is null) || Run(terminal, Restore) != ExitCode.Right)
+            if (Run(terminal, Restore) != ExitCode.Right)
             {
                 return ExitCode.Unusable;
             }

@@ -69,15 +69,10 @@ internal sealed class BridgeOptions
         Func<BridgeSession, Task<int>> run,
         CancellationToken cancellationToken)
     {
-        if (RollupOptions.Find(terminal, arguments.GetValue(_rollup), arguments.GetRequiredValue(_data))
-            is not { } named)
-        {
-            return ExitCode.Unusable;
-        }
-
+        var named = RollupOptions.Find(arguments.GetValue(_rollup), arguments.GetRequiredValue(_data));
         string url = arguments.GetRequiredValue(_url);
         using Payer? payer = _payer.Open(terminal, arguments);
-        using GatewayClient? gateway = payer is null ? null : CommonOptions.Connect(terminal, url);
+        using GatewayClient? gateway = payer is null ? null : CommonOptions.Connect(url);
         if (payer is null || gateway is null)
         {
             return ExitCode.Unusable;

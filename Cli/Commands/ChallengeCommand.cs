@@ -4,7 +4,6 @@ using Cloud.Cli.Challenges;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
 using Cloud.L1.Client;
-using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Messages;
@@ -88,12 +87,7 @@ internal sealed class ChallengeCommand(Terminal terminal)
         {
             foreach (string url in arguments.GetRequiredValue(_url).Split(',', StringSplitOptions.TrimEntries))
             {
-                if (CommonOptions.Connect(terminal, url) is not { } gateway)
-                {
-                    return ExitCode.Unusable;
-                }
-
-                witnesses.Add(new GatewayWitness(terminal, gateway, promise));
+                witnesses.Add(new GatewayWitness(terminal, CommonOptions.Connect(url), promise));
             }
 
             using Payer? payer = OpenPayer(arguments);
@@ -211,9 +205,9 @@ internal sealed class ChallengeCommand(Terminal terminal)
         !arguments.GetValue(_dryRun) || arguments.GetValue(_payer.Keystore) is not null
         || !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(L1Options.PayerVariable))
             ? _payer.Open(terminal, arguments)
-            : L1Options.Connect(terminal, arguments.GetValue(_payer.L1)) is FailoverJsonRpc rpc
-                ? new Payer(rpc, ((KeyResult.Loaded)LocalSigner.Create(RandomNumberGenerator.GetBytes(32))).Signer)
-                : null;
+            : new Payer(
+                L1Options.Connect(terminal, arguments.GetValue(_payer.L1)),
+                ((KeyResult.Loaded)LocalSigner.Create(RandomNumberGenerator.GetBytes(32))).Signer);
 
     /// <returns>Null where the file holds no promise, and that was said.</returns>
     private async Task<SignedPromise?> ReadAsync(FileInfo file, CancellationToken cancellationToken)

@@ -52,28 +52,23 @@ internal static class ClaimCommand
         command.SetAction(async (arguments, cancellationToken) =>
         {
             DirectoryInfo folder = arguments.GetRequiredValue(data);
-            if (!TryOpenArchive(terminal, archive.AddressOf(arguments), out ArchiveStore? named)
-                || RollupOptions.Find(terminal, null, folder) is not { Deployment: { } deployment })
+            if (!TryOpenArchive(terminal, archive.AddressOf(arguments), out ArchiveStore? named))
             {
                 return ExitCode.Unusable;
             }
 
+            RollupDeployment deployment = RollupOptions.Load(folder);
             if (deployment.Portal is not { } portal)
             {
                 terminal.Fail($"the rollup {deployment.Genesis.Rollup} has a contract version without payouts", "this feature needs a new deployment");
                 return ExitCode.Unusable;
             }
 
-            using Payer? paying = payer.Open(terminal, arguments);
-            if (paying is null)
-            {
-                return ExitCode.Unusable;
-            }
-
-            return await paying.RunAsync(terminal, deployment.Genesis.Rollup, deployment, OpenAsync, cancellationToken)
+            return await payer
+                .RunAsync(terminal, arguments, (deployment.Genesis.Rollup, deployment), OpenAsync, cancellationToken)
                 .ConfigureAwait(false);
 
-            Task<int> OpenAsync(RollupOnL1 rollup) => RunAsync(
+            Task<int> OpenAsync(RollupOnL1 rollup, Payer paying) => RunAsync(
                 new BridgeSession(terminal, rollup, null, paying.Key, arguments.GetValue(json), SkipsChecks: false),
                 deployment,
                 portal,

@@ -33,24 +33,22 @@ internal static class CommonOptions
     };
 
     /// <summary>A client of the gateway that the options name.</summary>
-    /// <param name="terminal">Where a refusal goes.</param>
     /// <param name="url">What <see cref="Url"/> gave.</param>
     /// <param name="operates">Whether the command exists to call operator routes, which need the key anywhere.</param>
-    /// <returns>Null where the address is none.</returns>
-    public static GatewayClient? Connect(Terminal terminal, string url, bool operates = false)
+    /// <exception cref="SettingException">The address is none, or would get a key unencrypted.</exception>
+    public static GatewayClient Connect(string url, bool operates = false)
     {
         if (TypedUrl.Http(url) is not { } address)
         {
-            terminal.Fail($"{url} is not an http address", "give one such as http://127.0.0.1:8080 with --url");
-            return null;
+            throw new SettingException(
+                $"{url} is not an http address", "give one such as http://127.0.0.1:8080 with --url");
         }
 
         if (operates && address.Scheme != Uri.UriSchemeHttps && !address.IsLoopback)
         {
-            terminal.Fail(
+            throw new SettingException(
                 $"{address.Authority} would get the operator's key, and maybe a rollup's keys, unencrypted",
                 "give an https address, or a tunnel on loopback");
-            return null;
         }
 
         return new GatewayClient(TypedUrl.Gateway(address), KeyFor(url, operates));

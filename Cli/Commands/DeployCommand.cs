@@ -78,12 +78,7 @@ internal static class DeployCommand
                 return ExitCode.Unusable;
             }
 
-            using FailoverJsonRpc? rpc = L1Options.Connect(terminal, arguments.GetValue(l1));
-            if (rpc is null)
-            {
-                return ExitCode.Unusable;
-            }
-
+            using FailoverJsonRpc rpc = L1Options.Connect(terminal, arguments.GetValue(l1));
             L1Client client = new(rpc);
             if (description["network"] is L1Network meant
                 && await CheckNetworkAsync(terminal, client, meant, cancellationToken)

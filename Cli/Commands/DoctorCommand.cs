@@ -77,12 +77,12 @@ internal static class DoctorCommand
             bool isNamed = arguments.GetResult(url) is { Implicit: false }
                 || Environment.GetEnvironmentVariable(CommonOptions.UrlVariable) is not null;
             string gateway = site is null || isNamed ? arguments.GetRequiredValue(url) : site.LocalUrl;
-            using GatewayClient? client = hasPlan && site is null ? null : CommonOptions.Connect(terminal, gateway);
-            if (client is null)
+            if (hasPlan && site is null)
             {
                 return ExitCode.Unusable;
             }
 
+            using GatewayClient client = CommonOptions.Connect(gateway);
             DirectoryInfo folder = site is null || arguments.GetResult(data) is { Implicit: false }
                 ? arguments.GetRequiredValue(data)
                 : new(site.Data);
@@ -157,11 +157,7 @@ internal static class DoctorCommand
 
     private static int Verify(Terminal terminal, DirectoryInfo data, bool isJson, CancellationToken cancellationToken)
     {
-        if (RollupOptions.Find(terminal, null, data) is not { Deployment: { } deployment })
-        {
-            return ExitCode.Unusable;
-        }
-
+        RollupDeployment deployment = RollupOptions.Load(data);
         try
         {
             deployment.CheckGenesis(data.FullName);

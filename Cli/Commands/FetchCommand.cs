@@ -31,8 +31,8 @@ internal static class FetchCommand
         };
         command.SetAction(async (arguments, token) =>
         {
-            using FailoverJsonRpc? rpc = L1Options.Connect(terminal, arguments.GetValue(l1));
-            Adoption? outcome = rpc is null ? null : await new RollupAdopter(new L1Client(rpc))
+            using FailoverJsonRpc rpc = L1Options.Connect(terminal, arguments.GetValue(l1));
+            Adoption outcome = await new RollupAdopter(new L1Client(rpc))
                 .AdoptFromL1Async(arguments.GetValue(rollup)!.Value, token).ConfigureAwait(false);
             return outcome switch
             {

@@ -61,18 +61,8 @@ internal sealed class GovernOptions(Terminal terminal)
     public async Task<int> ReadAsync(
         ParseResult arguments, Func<RollupOnL1, GovernanceState, Task<int>> run, CancellationToken cancellationToken)
     {
-        if (RollupOptions.Find(terminal, arguments.GetValue(_rollup), arguments.GetRequiredValue(_data))
-            is not var (address, deployment))
-        {
-            return ExitCode.Unusable;
-        }
-
-        using FailoverJsonRpc? rpc = L1Options.Connect(terminal, arguments.GetValue(_payer.L1));
-        if (rpc is null)
-        {
-            return ExitCode.Unusable;
-        }
-
+        var (address, deployment) = RollupOptions.Find(arguments.GetValue(_rollup), arguments.GetRequiredValue(_data));
+        using FailoverJsonRpc rpc = L1Options.Connect(terminal, arguments.GetValue(_payer.L1));
         try
         {
             Chain l1 = Chain.L1(rpc);

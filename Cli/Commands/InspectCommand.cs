@@ -41,17 +41,8 @@ internal static class InspectCommand
 
     private static async Task<int> RunAsync(Terminal terminal, IReadOnlyList<Uri>? l1, Address? rollup, DirectoryInfo data, int checkpoints, bool isJson, CancellationToken cancellationToken)
     {
-        if (RollupOptions.Find(terminal, rollup, data) is not var (contract, deployment))
-        {
-            return ExitCode.Unusable;
-        }
-
-        using FailoverJsonRpc? rpc = L1Options.Connect(terminal, l1);
-        if (rpc is null)
-        {
-            return ExitCode.Unusable;
-        }
-
+        var (contract, deployment) = RollupOptions.Find(rollup, data);
+        using FailoverJsonRpc rpc = L1Options.Connect(terminal, l1);
         L1Client client = new(rpc);
         ulong newest = (await client.GetHeadAsync(cancellationToken).ConfigureAwait(false)).Number;
         ulong from = deployment?.DeploymentBlock ?? (newest > SearchedBlocks ? newest - SearchedBlocks : 0);

@@ -81,12 +81,7 @@ internal sealed class JoinCommand(Terminal terminal)
             return ExitCode.Unusable;
         }
 
-        using FailoverJsonRpc? rpc = L1Options.Connect(terminal, arguments.GetValue(_payer.L1));
-        if (rpc is null)
-        {
-            return ExitCode.Unusable;
-        }
-
+        using FailoverJsonRpc rpc = L1Options.Connect(terminal, arguments.GetValue(_payer.L1));
         L1Client l1 = new(rpc);
         Adoption outcome = await AdoptAsync(arguments, l1, token).ConfigureAwait(false);
         if (outcome is Adoption.Refused refused)

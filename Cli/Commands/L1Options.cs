@@ -37,10 +37,8 @@ internal static class L1Options
         named ?? OptionValues.TryReadServers(Environment.GetEnvironmentVariable(SecretUrls.BeaconVariable))?[0];
 
     /// <summary>A client of the L1 that the option or the variable names.</summary>
-    /// <param name="terminal">Where a refusal goes.</param>
-    /// <param name="named">What <see cref="L1"/> gave.</param>
-    /// <returns>The connection, to be disposed; null where no L1 is named.</returns>
-    public static FailoverJsonRpc? Connect(Terminal terminal, IReadOnlyList<Uri>? named)
+    /// <exception cref="SettingException">Neither names one.</exception>
+    public static FailoverJsonRpc Connect(Terminal terminal, IReadOnlyList<Uri>? named)
     {
         string? variable = Environment.GetEnvironmentVariable(L1Variable);
         if (Servers(named) is { } servers)
@@ -48,11 +46,10 @@ internal static class L1Options
             return FailoverJsonRpc.Connect(servers, terminal.Time, Patient);
         }
 
-        terminal.Fail(
+        throw new SettingException(
             string.IsNullOrWhiteSpace(variable) ? "no L1 is named" : $"{L1Variable} is '{variable}', which is not an http address",
             $"give the http address of its JSON-RPC with --l1 or in {L1Variable}; "
                 + $"{Launcher.Node} prints that of its own L1");
-        return null;
     }
 
     /// <summary>Sends transactions on a chain.</summary>

@@ -25,13 +25,8 @@ internal static class LedgerCommand
         Command export = new("export", $"Exports a validator's signing history to a file. Needs an operator's key in {CommonOptions.KeyVariable}. Stop the validator before another node uses its key.") { validator, file, url };
         export.SetAction(async (arguments, cancellationToken) =>
         {
-            using GatewayClient? client =
-                CommonOptions.Connect(terminal, arguments.GetRequiredValue(url), operates: true);
-            if (client is null)
-            {
-                return ExitCode.Unusable;
-            }
-
+            using GatewayClient client =
+                CommonOptions.Connect(arguments.GetRequiredValue(url), operates: true);
             (byte[]? history, string? refusal) = await client.OperateAsync(HttpMethod.Get, $"validators/{Uri.EscapeDataString(arguments.GetRequiredValue(validator))}/ledger", null, cancellationToken).ConfigureAwait(false);
             if (history is null)
             {
@@ -54,13 +49,8 @@ internal static class LedgerCommand
         import.SetAction(async (arguments, cancellationToken) =>
         {
             FileInfo history = arguments.GetRequiredValue(file);
-            using GatewayClient? client =
-                CommonOptions.Connect(terminal, arguments.GetRequiredValue(url), operates: true);
-            if (client is null)
-            {
-                return ExitCode.Unusable;
-            }
-
+            using GatewayClient client =
+                CommonOptions.Connect(arguments.GetRequiredValue(url), operates: true);
             if (!history.Exists)
             {
                 terminal.Fail($"there is no file {history.FullName}", "name the export's file");

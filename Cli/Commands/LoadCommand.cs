@@ -68,8 +68,8 @@ internal static class LoadCommand
             return ExitCode.Unusable;
         }
 
-        using GatewayClient? gateway = CommonOptions.Connect(terminal, url);
-        if (gateway is null || ReadPayer(terminal, keystore, passwordFile) is not { } payer)
+        using GatewayClient gateway = CommonOptions.Connect(url);
+        if (ReadPayer(terminal, keystore, passwordFile) is not { } payer)
         {
             return ExitCode.Unusable;
         }

@@ -21,23 +21,14 @@ internal static class PublishCommand
         };
         command.SetAction(async (arguments, cancellationToken) =>
         {
-            if (RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(data))?.Rollup is not { } contract)
-            {
-                return ExitCode.Unusable;
-            }
-
+            Address contract = RollupOptions.Find(arguments.GetValue(rollup), arguments.GetRequiredValue(data)).Rollup;
             using Payer? paying = payer.Open(terminal, arguments);
             if (paying is null)
             {
                 return ExitCode.Unusable;
             }
 
-            using GatewayClient? gateway = CommonOptions.Connect(terminal, arguments.GetRequiredValue(url));
-            if (gateway is null)
-            {
-                return ExitCode.Unusable;
-            }
-
+            using GatewayClient gateway = CommonOptions.Connect(arguments.GetRequiredValue(url));
             BacklogDrain drain = new(terminal, gateway, paying, contract, arguments.GetValue(json));
             return await drain.RunAsync(cancellationToken).ConfigureAwait(false);
         });

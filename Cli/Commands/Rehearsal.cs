@@ -65,7 +65,7 @@ internal sealed class Rehearsal(Terminal terminal, Site site, string url)
         findings.Add(await RestoreAsync(token));
 
         // Last, so that its holders have the whole rehearsal's time.
-        using GatewayClient gateway = CommonOptions.Connect(terminal, url)!;
+        using GatewayClient gateway = CommonOptions.Connect(url);
         (JsonElement? proving, string? unread) = await gateway.GetAsync("proving", token);
         if (proving?.Field("standby").ValueKind != JsonValueKind.Null)
         {
@@ -96,8 +96,8 @@ internal sealed class Rehearsal(Terminal terminal, Site site, string url)
     private async Task<Finding> RestoreAsync(CancellationToken token)
     {
         const string Name = "restore";
-        using FailoverJsonRpc l1 = L1Options.Connect(terminal, null)!;
-        using GatewayClient gateway = CommonOptions.Connect(terminal, url)!;
+        using FailoverJsonRpc l1 = L1Options.Connect(terminal, null);
+        using GatewayClient gateway = CommonOptions.Connect(url);
         using HttpJsonRpc l2 = CommonOptions.ConnectRpc(terminal, url);
         (JsonElement? tips, string? refusal) = await gateway.GetAsync("tips", token);
         if (tips is null || !KeyOptions.TryReadPassword(terminal, site.PasswordFile, false, out string? password))

@@ -60,22 +60,12 @@ internal static class RewardCommand
         amount.AddTo(command);
         command.SetAction(async (arguments, cancellationToken) =>
         {
-            if (RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(data)) is not var (contract, deployment))
-            {
-                return ExitCode.Unusable;
-            }
-
-            using Payer? paying = payer.Open(terminal, arguments);
-            if (paying is null)
-            {
-                return ExitCode.Unusable;
-            }
-
-            return await paying.RunAsync(
+            var named = RollupOptions.Find(arguments.GetValue(rollup), arguments.GetRequiredValue(data));
+            return await payer.RunAsync(
                 terminal,
-                contract,
-                deployment,
-                found => OfferAsync(found, paying, arguments, cancellationToken),
+                arguments,
+                named,
+                (found, paying) => OfferAsync(found, paying, arguments, cancellationToken),
                 cancellationToken).ConfigureAwait(false);
         });
         return command;
@@ -133,22 +123,13 @@ internal static class RewardCommand
         };
         command.SetAction(async (arguments, cancellationToken) =>
         {
-            if (RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(data)) is not var (contract, deployment))
-            {
-                return ExitCode.Unusable;
-            }
-
-            using Payer? paying = payer.Open(terminal, arguments);
-            if (paying is null)
-            {
-                return ExitCode.Unusable;
-            }
-
-            return await paying.RunAsync(
+            var named = RollupOptions.Find(arguments.GetValue(rollup), arguments.GetRequiredValue(data));
+            return await payer.RunAsync(
                 terminal,
-                contract,
-                deployment,
-                found => ClaimAsync(found, deployment?.DeploymentBlock ?? 0, paying, arguments, cancellationToken),
+                arguments,
+                named,
+                (found, paying) =>
+                    ClaimAsync(found, named.Deployment?.DeploymentBlock ?? 0, paying, arguments, cancellationToken),
                 cancellationToken).ConfigureAwait(false);
         });
         return command;

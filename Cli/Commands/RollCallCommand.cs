@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
+using Cloud.Deployment.Folders;
 using Cloud.Deployment.Governance;
 using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
@@ -83,17 +84,12 @@ internal sealed class RollCallCommand
 
         command.SetAction(async (arguments, token) =>
         {
-            if (RollupOptions.Find(_terminal, null, arguments.GetRequiredValue(_data))?.Deployment is not { } found)
-            {
-                return ExitCode.Unusable;
-            }
-
-            using Payer? payer = _payer.Open(_terminal, arguments);
-            return payer is null ? ExitCode.Unusable : await payer.RunAsync(
+            RollupDeployment found = RollupOptions.Load(arguments.GetRequiredValue(_data));
+            return await _payer.RunAsync(
                 _terminal,
-                found.Genesis.Rollup,
-                found,
-                rollup => RunAsync(arguments, rollup, payer.Key, found.Genesis.Chain.ChainId, token),
+                arguments,
+                (found.Genesis.Rollup, found),
+                (rollup, payer) => RunAsync(arguments, rollup, payer.Key, found.Genesis.Chain.ChainId, token),
                 token);
         });
         return command;

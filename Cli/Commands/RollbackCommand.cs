@@ -47,16 +47,12 @@ internal sealed class RollbackCommand
         _keys.AddTo(command);
         command.SetAction(async (arguments, token) =>
         {
-            if (RollupOptions.Find(_terminal, null, arguments.GetRequiredValue(_data))?.Deployment is not { } found)
-            {
-                return ExitCode.Unusable;
-            }
-
+            RollupDeployment found = RollupOptions.Load(arguments.GetRequiredValue(_data));
             try
             {
-                using Payer? payer = _payer.Open(_terminal, arguments);
-                return payer is null ? ExitCode.Unusable : await payer.RunAsync(
-                    _terminal, found.Genesis.Rollup, found, on => RunAsync(arguments, on, found, payer, token), token);
+                return await _payer.RunAsync(
+                    _terminal, arguments, (found.Genesis.Rollup, found),
+                    (rollup, payer) => RunAsync(arguments, rollup, found, payer, token), token);
             }
             catch (IOException failure)
             {

@@ -34,7 +34,7 @@ internal static partial class RollupCommand
             + "The host's own options replace the defaults.";
         Command create = new("create", Description) { name, config, url, json };
         DescriptionOptions options = new(create, FieldUse.Create);
-        create.SetAction((arguments, token) => With(terminal, arguments.GetRequiredValue(url), async client =>
+        create.SetAction((arguments, token) => With(arguments.GetRequiredValue(url), async client =>
         {
             RollupDescription? written = arguments.GetValue(config) is { } file
                 ? Site.Read(terminal, file)?.Description
@@ -96,7 +96,7 @@ internal static partial class RollupCommand
         const string Description = "Abandons the creation of a rollup. What was paid is not returned; "
             + "the host keeps the rollup's keys.";
         Command cancel = new("cancel", Description) { name, url };
-        cancel.SetAction((arguments, token) => With(terminal, arguments.GetRequiredValue(url), async client =>
+        cancel.SetAction((arguments, token) => With(arguments.GetRequiredValue(url), async client =>
         {
             client.Patience = FailureTimeout;
             string path = $"{Path(arguments.GetRequiredValue(name))}/cancel";

@@ -16,7 +16,7 @@ internal static partial class RollupCommand
         const string Description = "Waits until a rollup's transactions are on L1, and stops it until cloud rollup "
             + "start. It says what that means for the chain's users, and which deadlines keep running.";
         Command stop = new("stop", Description) { name, force, dryRun, url };
-        stop.SetAction((arguments, token) => With(terminal, arguments.GetRequiredValue(url), async client =>
+        stop.SetAction((arguments, token) => With(arguments.GetRequiredValue(url), async client =>
         {
             client.Patience = ChangePatience;
             string rollup = arguments.GetRequiredValue(name);
@@ -57,7 +57,7 @@ internal static partial class RollupCommand
         Argument<string> name = Name();
         Option<string> url = CommonOptions.Url();
         Command start = new("start", "Starts a stopped rollup, and waits until it runs.") { name, url };
-        start.SetAction((arguments, token) => With(terminal, arguments.GetRequiredValue(url), async client =>
+        start.SetAction((arguments, token) => With(arguments.GetRequiredValue(url), async client =>
         {
             client.Patience = FailureTimeout;
             string rollup = arguments.GetRequiredValue(name);
@@ -87,7 +87,7 @@ internal static partial class RollupCommand
                 result.AddError("Give both NAME and --backup FILE, or neither for the list.");
             }
         });
-        removed.SetAction((arguments, token) => With(terminal, arguments.GetRequiredValue(url), async client =>
+        removed.SetAction((arguments, token) => With(arguments.GetRequiredValue(url), async client =>
         {
             client.Patience = FailureTimeout;
             string? wanted = arguments.GetValue(id);

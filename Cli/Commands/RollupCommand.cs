@@ -31,7 +31,7 @@ internal static partial class RollupCommand
         Option<string> url = CommonOptions.Url();
         Option<bool> json = CommonOptions.Json();
         Command list = new("list", "Lists the rollups and their status.") { url, json };
-        list.SetAction((arguments, cancellationToken) => With(terminal, arguments.GetRequiredValue(url), async client =>
+        list.SetAction((arguments, cancellationToken) => With(arguments.GetRequiredValue(url), async client =>
         {
             (byte[]? answer, string? refusal) = await client.OperateAsync(HttpMethod.Get, "rollups", null, cancellationToken).ConfigureAwait(false);
             if (answer is null)
@@ -80,7 +80,7 @@ internal static partial class RollupCommand
         const string Description = "Adds a rollup to the running process, and waits until it has built a block. "
             + "Stop the node that ran it first.";
         Command add = new("add", Description) { name, data, backup, url };
-        add.SetAction((arguments, cancellationToken) => With(terminal, arguments.GetRequiredValue(url), async client =>
+        add.SetAction((arguments, cancellationToken) => With(arguments.GetRequiredValue(url), async client =>
         {
             client.Patience = ChangePatience;
             byte[] content;
@@ -121,7 +121,7 @@ internal static partial class RollupCommand
         const string Description = "Waits until a rollup's transactions are on L1, then stops and removes it. "
             + "The host keeps its folder, and cloud rollup removed gives its backup again.";
         Command remove = new("remove", Description) { name, backup, force, url };
-        remove.SetAction((arguments, cancellationToken) => With(terminal, arguments.GetRequiredValue(url), async client =>
+        remove.SetAction((arguments, cancellationToken) => With(arguments.GetRequiredValue(url), async client =>
         {
             client.Patience = ChangePatience;
             string rollup = arguments.GetRequiredValue(name);
@@ -172,15 +172,11 @@ internal static partial class RollupCommand
             + "with its API keys, usage and web-hooks. It skips the slots that it may have signed before. "
             + "The command succeeds once the rollup has built a block there.";
         Command move = new("move", Description) { name, to, force, url };
-        move.SetAction((arguments, cancellationToken) => With(terminal, arguments.GetRequiredValue(url), async from =>
+        move.SetAction((arguments, cancellationToken) => With(arguments.GetRequiredValue(url), async from =>
         {
             string rollup = arguments.GetRequiredValue(name);
-            using GatewayClient? target =
-                CommonOptions.Connect(terminal, arguments.GetRequiredValue(to), operates: true);
-            if (target is null)
-            {
-                return ExitCode.Unusable;
-            }
+            using GatewayClient target =
+                CommonOptions.Connect(arguments.GetRequiredValue(to), operates: true);
 
             // Whoever cannot take it must say so before it stops.
             from.Patience = target.Patience = ChangePatience;
@@ -267,10 +263,10 @@ internal static partial class RollupCommand
 
     private static string Path(string name) => $"rollups/{Uri.EscapeDataString(name)}";
 
-    private static async Task<int> With(Terminal terminal, string url, Func<GatewayClient, Task<int>> ask)
+    private static async Task<int> With(string url, Func<GatewayClient, Task<int>> ask)
     {
-        using GatewayClient? client = CommonOptions.Connect(terminal, url, operates: true);
-        return client is null ? ExitCode.Unusable : await ask(client).ConfigureAwait(false);
+        using GatewayClient client = CommonOptions.Connect(url, operates: true);
+        return await ask(client).ConfigureAwait(false);
     }
 
     private static async Task<int> PutAsync(

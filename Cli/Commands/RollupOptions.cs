@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Deployment.Folders;
-using Cloud.Storage;
 
 namespace Cloud.Cli.Commands;
 
@@ -14,32 +13,16 @@ internal static class RollupOptions
     /// <summary>A data folder.</summary>
     public static Option<DirectoryInfo> Data() => new("--data") { Description = "A rollup's data folder", DefaultValueFactory = _ => new DirectoryInfo("data") };
 
-    /// <summary>The contract that the options name.</summary>
-    /// <param name="terminal">Where a refusal goes.</param>
-    /// <param name="rollup">What <see cref="Rollup"/> gave.</param>
-    /// <param name="data">What <see cref="Data"/> gave.</param>
-    /// <returns>Its address, and the deployment where it came from the folder; null where there is none.</returns>
-    public static (Address Rollup, RollupDeployment? Deployment)? Find(Terminal terminal, Address? rollup, DirectoryInfo data)
+    /// <summary>The contract that the options name, and its deployment if it came from the folder.</summary>
+    /// <exception cref="SettingException">They name none.</exception>
+    public static (Address Rollup, RollupDeployment? Deployment) Find(Address? rollup, DirectoryInfo data)
     {
-        if (rollup is { } named)
-        {
-            return (named, null);
-        }
-
-        try
-        {
-            if (RollupDeployment.Load(data.FullName) is { } deployment)
-            {
-                return (deployment.Genesis.Rollup, deployment);
-            }
-
-            terminal.Fail($"{data.FullName} holds no rollup", "name its contract with --rollup, or its data folder with --data");
-        }
-        catch (StorageException exception)
-        {
-            terminal.Fail($"{exception.File}: {exception.Rule}", exception.Remedy);
-        }
-
-        return null;
+        RollupDeployment? deployment = rollup is null ? Load(data) : null;
+        return (rollup ?? deployment!.Genesis.Rollup, deployment);
     }
+
+    /// <exception cref="SettingException">The folder has no rollup.</exception>
+    public static RollupDeployment Load(DirectoryInfo data) =>
+        RollupDeployment.Load(data.FullName) ?? throw new SettingException(
+            $"{data.FullName} holds no rollup", "name its contract with --rollup, or its data folder with --data");
 }

@@ -31,14 +31,10 @@ internal static class SnapshotCommand
         create.SetAction(async (arguments, cancellationToken) =>
         {
             DirectoryInfo folder = arguments.GetRequiredValue(data);
-            if (RollupOptions.Find(terminal, null, folder) is not { Deployment: { } deployment })
-            {
-                return ExitCode.Unusable;
-            }
-
-            using FailoverJsonRpc? rpc = L1Options.Connect(terminal, arguments.GetValue(l1));
+            RollupDeployment deployment = RollupOptions.Load(folder);
+            using FailoverJsonRpc rpc = L1Options.Connect(terminal, arguments.GetValue(l1));
             SnapshotManifest? written = null;
-            if (rpc is null || !await TryAsync(terminal, arguments.GetRequiredValue(store), deployment, async target =>
+            if (!await TryAsync(terminal, arguments.GetRequiredValue(store), deployment, async target =>
             {
                 new FolderMigration(folder.FullName, terminal.Errors.WriteLine).Run();
                 written = await new SnapshotWriter(target, deployment, new L1Client(rpc), terminal.Time)

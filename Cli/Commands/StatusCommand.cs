@@ -26,12 +26,7 @@ internal static class StatusCommand
 
     private static async Task<int> RunAsync(Terminal terminal, string url, bool isWatching, bool isJson, CancellationToken cancellationToken)
     {
-        using GatewayClient? client = CommonOptions.Connect(terminal, url);
-        if (client is null)
-        {
-            return ExitCode.Unusable;
-        }
-
+        using GatewayClient client = CommonOptions.Connect(url);
         while (true)
         {
             (JsonElement? document, string? refusal) = await client.GetAsync("overview", cancellationToken).ConfigureAwait(false);

@@ -45,12 +45,7 @@ internal static class TransactionCommand
             return ExitCode.Unusable;
         }
 
-        using GatewayClient? client = CommonOptions.Connect(terminal, url);
-        if (client is null)
-        {
-            return ExitCode.Unusable;
-        }
-
+        using GatewayClient client = CommonOptions.Connect(url);
         (JsonElement? document, string? refusal) = await client.GetAsync($"transactions/{hash}", cancellationToken).ConfigureAwait(false);
         if (document is not { } transaction)
         {

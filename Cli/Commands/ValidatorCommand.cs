@@ -67,12 +67,13 @@ internal static class ValidatorCommand
             IL1Signer? validator = remote is null
                 ? ((KeyResult.Loaded)LocalSigner.Create(secret)).Signer
                 : await signer.FindKeyAsync(terminal, arguments, http, cancellationToken).ConfigureAwait(false);
-            DirectoryInfo data = arguments.GetRequiredValue(options.Data);
-            if (validator is null || RollupOptions.Find(terminal, null, data)?.Deployment is not { } deployment)
+            if (validator is null)
             {
                 return ExitCode.Unusable;
             }
 
+            DirectoryInfo data = arguments.GetRequiredValue(options.Data);
+            RollupDeployment deployment = RollupOptions.Load(data);
             using Connection? l1 = await ConnectAsync(terminal, arguments, options, deployment.Genesis.Rollup, cancellationToken).ConfigureAwait(false);
             if (l1 is null)
             {
@@ -161,17 +162,8 @@ internal static class ValidatorCommand
         Command command = new("status", "Shows the status, stake and withdrawer of validators on L1; cloud inspect lists the whole set. Exit code 2: it cannot be read.") { validators, l1, rollup, data, json };
         command.SetAction(async (arguments, cancellationToken) =>
         {
-            if (RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(data)) is not { } named)
-            {
-                return ExitCode.Unusable;
-            }
-
-            using FailoverJsonRpc? rpc = L1Options.Connect(terminal, arguments.GetValue(l1));
-            if (rpc is null)
-            {
-                return ExitCode.Unusable;
-            }
-
+            var named = RollupOptions.Find(arguments.GetValue(rollup), arguments.GetRequiredValue(data));
+            using FailoverJsonRpc rpc = L1Options.Connect(terminal, arguments.GetValue(l1));
             List<ValidatorDuties> found = [];
             foreach (Address validator in arguments.GetRequiredValue(validators))
             {
@@ -209,11 +201,7 @@ internal static class ValidatorCommand
         options.AddTo(command);
         command.SetAction(async (arguments, cancellationToken) =>
         {
-            if (RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(options.Data)) is not { } named)
-            {
-                return ExitCode.Unusable;
-            }
-
+            var named = RollupOptions.Find(arguments.GetValue(rollup), arguments.GetRequiredValue(options.Data));
             using Connection? l1 = await ConnectAsync(terminal, arguments, options, named.Rollup, cancellationToken).ConfigureAwait(false);
             return l1 is null
                 ? ExitCode.Unusable

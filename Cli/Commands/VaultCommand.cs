@@ -68,12 +68,7 @@ internal sealed class VaultCommand(Terminal terminal)
         }
 
         string url = arguments.GetRequiredValue(_url);
-        using GatewayClient? gateway = CommonOptions.Connect(terminal, url);
-        if (gateway is null)
-        {
-            return ExitCode.Unusable;
-        }
-
+        using GatewayClient gateway = CommonOptions.Connect(url);
         using HttpJsonRpc rpc = CommonOptions.ConnectRpc(terminal, url);
         if (await GatewayCheck.RunAsync(gateway, Chain.L2(rpc), rollup, token)
             is (GatewayCheck.Other or GatewayCheck.Unreachable) and var wrong)

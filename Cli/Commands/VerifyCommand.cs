@@ -76,12 +76,7 @@ internal static class VerifyCommand
         bool isVetoed = false;
         if (l1 is not null || !string.IsNullOrWhiteSpace(Environment.GetEnvironmentVariable(L1Options.L1Variable)))
         {
-            using FailoverJsonRpc? rpc = L1Options.Connect(terminal, l1);
-            if (rpc is null)
-            {
-                return ExitCode.Unusable;
-            }
-
+            using FailoverJsonRpc rpc = L1Options.Connect(terminal, l1);
             try
             {
                 L1Client client = new(rpc);

@@ -56,14 +56,9 @@ internal static class VetoCommand
         key.AddTo(command);
         command.SetAction(async (arguments, cancellationToken) =>
         {
-            if (RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(data))
-                is not var (contract, _))
-            {
-                return ExitCode.Unusable;
-            }
-
-            using FailoverJsonRpc? rpc = L1Options.Connect(terminal, arguments.GetValue(l1));
-            return rpc is null ? ExitCode.Unusable : await key.RunAsync(
+            var (contract, _) = RollupOptions.Find(arguments.GetValue(rollup), arguments.GetRequiredValue(data));
+            using FailoverJsonRpc rpc = L1Options.Connect(terminal, arguments.GetValue(l1));
+            return await key.RunAsync(
                 terminal,
                 arguments,
                 signer => SendAsync(terminal, new(rpc), signer, contract, request(arguments), cancellationToken),
