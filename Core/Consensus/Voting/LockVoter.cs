@@ -32,6 +32,7 @@ internal sealed class LockVoter(
         CheckpointHeader[] due = [.. now.Chain.Closed.Where(static one => one.AwaitsLock).Select(one => one.Header)];
         foreach (Hash256 done in _locking.Keys.Except(due.Select(static header => header.Hash)).ToArray())
         {
+            _locking[done].Voting.IsDue = false;
             _locking.Remove(done);
         }
 
@@ -44,8 +45,8 @@ internal sealed class LockVoter(
             {
                 Locking locking = _locking.TryGetValue(header.Hash, out Locking? known)
                     ? known
-                    : _locking[header.Hash] = new Locking(header, certificate);
-                locking.IsDue |= isBeat;
+                    : _locking[header.Hash] = new Locking(header, certificate, scope.Runner);
+                locking.Voting.IsDue |= isBeat;
                 Start(locking);
             }
         }
@@ -57,37 +58,14 @@ internal sealed class LockVoter(
         if (_locking.GetValueOrDefault(named.CheckpointHash) is { } locking && named.Data?.Blobs is { } blobs
             && blobs != locking.Named)
         {
-            (locking.Named, locking.IsDue) = (blobs, true);
+            (locking.Named, locking.Voting.IsDue) = (blobs, true);
             Start(locking);
         }
 
         return Task.CompletedTask;
     }
 
-    private void Start(Locking locking)
-    {
-        if (locking is { IsDue: true, IsRunning: false })
-        {
-            locking.IsRunning = true;
-            scope.Runner.Start(DutyKind.Attest, locking.Header.Slot, () => RunAsync(locking));
-        }
-    }
-
-    private async Task RunAsync(Locking locking)
-    {
-        try
-        {
-            while (locking.IsDue && _locking.ContainsKey(locking.Header.Hash))
-            {
-                locking.IsDue = false;
-                await VoteAsync(locking);
-            }
-        }
-        finally
-        {
-            locking.IsRunning = false;
-        }
-    }
+    private void Start(Locking locking) => locking.Voting.Start(locking.Header.Slot, () => VoteAsync(locking));
 
     private async Task VoteAsync(Locking locking)
     {
@@ -133,7 +111,7 @@ internal sealed class LockVoter(
         public bool IsArchived { get; set; }
     }
 
-    private sealed class Locking(CheckpointHeader header, CheckpointCertificate certificate)
+    private sealed class Locking(CheckpointHeader header, CheckpointCertificate certificate, DutyRunner runner)
     {
         public CheckpointHeader Header => header;
 
@@ -144,8 +122,6 @@ internal sealed class LockVoter(
 
         public LockedBlobs? Named { get; set; }
 
-        public bool IsDue { get; set; } = true;
-
-        public bool IsRunning { get; set; }
+        public RepeatedStep Voting { get; } = new(runner, DutyKind.Attest) { IsDue = true };
     }
 }

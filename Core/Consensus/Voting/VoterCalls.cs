@@ -23,8 +23,8 @@ internal sealed class VoterCalls(
 {
     private readonly Dictionary<Address, Calls> _voters = [];
     private readonly List<object> _outbox = [];
+    private readonly RepeatedStep _sending = new(scope.Runner, DutyKind.Attest);
     private (Situation Now, ImmutableHashSet<Hash256> Valid)? _newest;
-    private bool _isSending;
 
     /// <summary>The slots of the local validators' newest commits.</summary>
     internal IEnumerable<ulong> CommittedSlots =>
@@ -44,14 +44,9 @@ internal sealed class VoterCalls(
 
         foreach ((Address key, IValidator validator) in residents.Validators)
         {
-            Calls voter = _voters.TryGetValue(key, out Calls? known) ? known : _voters[key] = new Calls();
-            voter.IsDue |= isNew || known is null || (isBeat && voter.Answer?.IsComplete != true);
-            if (voter is { IsDue: true, IsRunning: false })
-            {
-                voter.IsRunning = true;
-                scope.Runner.Start(DutyKind.Attest, now.Building, () => AskAsync(validator, voter));
-            }
-
+            Calls voter = _voters.TryGetValue(key, out Calls? known) ? known : _voters[key] = new Calls(scope.Runner);
+            voter.Asking.IsDue |= isNew || known is null || (isBeat && voter.Answer?.IsComplete != true);
+            voter.Asking.Start(now.Building, () => AskAsync(validator, voter));
             Send(isBeat && voter.Answer is { } answer ? answer.Messages.Where(LacksCertificate) : []);
         }
 
@@ -66,27 +61,16 @@ internal sealed class VoterCalls(
 
     private async Task AskAsync(IValidator validator, Calls voter)
     {
-        try
-        {
-            while (voter.IsDue)
-            {
-                voter.IsDue = false;
-                (Situation now, ImmutableHashSet<Hash256> valid) = _newest!.Value;
-                ImmutableArray<Hash256> own = isolated is null
-                    ? [.. valid]
-                    : await isolated.CheckAsync(validator, now, valid);
-                ImmutableArray<object> before = voter.Answer?.Messages ?? [];
-                voter.Answer = await requests.Ask(validator.Vote(own));
-                Send(voter.Answer?.Messages.Where(message => !before.Any(sent => IsSame(sent, message))) ?? []);
-                voter.Answer = own.Length < valid.Count && voter.Answer is { } partial
-                    ? partial with { IsComplete = false }
-                    : voter.Answer;
-            }
-        }
-        finally
-        {
-            voter.IsRunning = false;
-        }
+        (Situation now, ImmutableHashSet<Hash256> valid) = _newest!.Value;
+        ImmutableArray<Hash256> own = isolated is null
+            ? [.. valid]
+            : await isolated.CheckAsync(validator, now, valid);
+        ImmutableArray<object> before = voter.Answer?.Messages ?? [];
+        voter.Answer = await requests.Ask(validator.Vote(own));
+        Send(voter.Answer?.Messages.Where(message => !before.Any(sent => IsSame(sent, message))) ?? []);
+        voter.Answer = own.Length < valid.Count && voter.Answer is { } partial
+            ? partial with { IsComplete = false }
+            : voter.Answer;
 
         static bool IsSame(object one, object other) =>
             one is Ballot ballot ? other is Ballot same && same.Signature == ballot.Signature : one.Equals(other);
@@ -95,36 +79,23 @@ internal sealed class VoterCalls(
     private void Send(IEnumerable<object> messages)
     {
         _outbox.AddRange(messages.Where(message => !_outbox.Contains(message)).ToArray());
-        if (_outbox.Count > 0 && !_isSending)
-        {
-            _isSending = true;
-            scope.Runner.Start(DutyKind.Attest, null, SendAsync);
-        }
+        _sending.IsDue = _outbox.Count > 0;
+        _sending.Start(null, SendAsync);
     }
 
     /// <summary>What the validators sign while one call to a tally runs goes in the next.</summary>
     private async Task SendAsync()
     {
-        try
+        object[] all = [.. _outbox];
+        _outbox.Clear();
+        if (all.OfType<Skip>().ToImmutableArray() is { IsEmpty: false } skips)
         {
-            while (_outbox.Count > 0)
-            {
-                object[] all = [.. _outbox];
-                _outbox.Clear();
-                if (all.OfType<Skip>().ToImmutableArray() is { IsEmpty: false } skips)
-                {
-                    gossip.Announce(skips);
-                    await inbox.TakeAsync(skips);
-                }
+            gossip.Announce(skips);
+            await inbox.TakeAsync(skips);
+        }
 
-                await Task.WhenAll(
-                    all.Where(static message => message is not Skip).GroupBy(VotingMessages.SlotOf).Select(CountAsync));
-            }
-        }
-        finally
-        {
-            _isSending = false;
-        }
+        await Task.WhenAll(
+            all.Where(static message => message is not Skip).GroupBy(VotingMessages.SlotOf).Select(CountAsync));
     }
 
     private async Task CountAsync(IGrouping<ulong, object> ofSlot)
@@ -137,12 +108,10 @@ internal sealed class VoterCalls(
         }
     }
 
-    private sealed class Calls
+    private sealed class Calls(DutyRunner runner)
     {
         public VoteAnswer? Answer { get; set; }
 
-        public bool IsDue { get; set; }
-
-        public bool IsRunning { get; set; }
+        public RepeatedStep Asking { get; } = new(runner, DutyKind.Attest);
     }
 }
