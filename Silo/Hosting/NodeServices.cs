@@ -1,5 +1,4 @@
 using Cloud.Consensus.Members;
-using Cloud.Consensus.Node;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Deployment.Folders;

@@ -2,7 +2,6 @@ using Cloud.Consensus.Duties;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Node;
 using Cloud.Consensus.Ports;
-using Cloud.Consensus.Proposing;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;

@@ -1,7 +1,6 @@
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Feed;
 using Cloud.Consensus.Members;
-using Cloud.Consensus.Node;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;

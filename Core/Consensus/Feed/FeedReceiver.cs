@@ -26,7 +26,6 @@ internal sealed partial class FeedReceiver(
     CertificateBook certificates,
     VotingInbox votes,
     RollupSettings rollup,
-    PipelineOptions options,
     ILocal<IImportingReplica> replica,
     ICommittees committees,
     SiloTurns turns,

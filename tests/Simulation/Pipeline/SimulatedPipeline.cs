@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Cloud.Consensus.Members;
-using Cloud.Consensus.Node;
 using Cloud.Consensus.Settings;
 using Cloud.Deployment.Genesis;
 using Cloud.Duties.Alarms;
