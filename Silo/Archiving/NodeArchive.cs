@@ -80,6 +80,7 @@ internal sealed class NodeArchive : ILockArchive, IBlobStore
     /// <summary>Whether the lease or a write has failed, and neither has succeeded since.</summary>
     internal bool IsAway => _isAway || _isRefusing || !IsOpen;
 
+    /// <summary>Leases and files have the machine's time, also where the chain has a clock of its own.</summary>
     private static TimeProvider Time => TimeProvider.System;
 
     private bool IsOpen => _opened.Task.IsCompleted;
@@ -227,9 +228,15 @@ internal sealed class NodeArchive : ILockArchive, IBlobStore
                 _ = _locks.ContainsKey(NameOf(held)) || await WriteAsync(held, token).ConfigureAwait(false);
             }
 
+            bool isWhole = true;
             foreach (Hash256[] names in _outbox.Waiting.Chunk(BlobsAtOnce))
             {
-                _ = await SendAsync(names, token).ConfigureAwait(false);
+                isWhole &= await SendAsync(names, token).ConfigureAwait(false);
+            }
+
+            if (isWhole)
+            {
+                _alarms.Clear(NotArchived, "read");
             }
 
             return true;
@@ -251,7 +258,6 @@ internal sealed class NodeArchive : ILockArchive, IBlobStore
             _locks.TryRemove(name, out _);
         }
 
-        // File times are the machine's, also where the chain has a clock of its own.
         (_, IReadOnlyList<Hash256> kept) =
             await new BlobPruner(_local, this).PruneAsync(Time.GetUtcNow() - Retention, token).ConfigureAwait(false);
         _alarms.Update(
@@ -263,6 +269,7 @@ internal sealed class NodeArchive : ILockArchive, IBlobStore
     private async Task<bool> SendAsync(Hash256[] names, CancellationToken token)
     {
         bool isWhole = true;
+        ConcurrentBag<Hash256> unreadable = [];
         foreach (Hash256[] some in names.Chunk(BlobsAtOnce))
         {
             isWhole &= !(await Task.WhenAll(some.Select(CopyAsync)).ConfigureAwait(false)).Contains(false);
@@ -271,13 +278,27 @@ internal sealed class NodeArchive : ILockArchive, IBlobStore
         // The lease shows that the blobs went to the archive, and not to an empty mount point. A renewal before each
         // lock vote also keeps a second copy from voting, and leaves every copy without that checkpoint behind.
         await (Lease?.RenewAsync(token) ?? Task.CompletedTask).ConfigureAwait(false);
-        Array.ForEach(names, _outbox.Remove);
+        Array.ForEach([.. names.Except(unreadable)], _outbox.Remove);
         return isWhole;
 
         async Task<bool> CopyAsync(Hash256 name)
         {
-            if (await Blobs.GetAsync(name, Kzg.BlobLength, token).ConfigureAwait(false) is not { } content
-                || !await BlobPruner.IsIntactAsync(content, name, token).ConfigureAwait(false))
+            Bytes? found;
+            try
+            {
+                found = await _local.GetAsync(name, Kzg.BlobLength, token).ConfigureAwait(false);
+            }
+            catch (IOException failure)
+            {
+                // The archive is not at fault, so it goes on taking other blobs and locks.
+                unreadable.Add(name);
+                string cause = $"The blob {name} in the data folder cannot be read.";
+                _alarms.Raise(NotArchived, cause, "read", "Check the data folder's disk and rights.", failure);
+                return false;
+            }
+
+            found ??= await ((IBlobStore)this).GetAsync(name, Kzg.BlobLength, token).ConfigureAwait(false);
+            if (found is not { } content || !await BlobPruner.IsIntactAsync(content, name, token).ConfigureAwait(false))
             {
                 return false;
             }

@@ -1,4 +1,5 @@
 using Cloud.Duties.Alarms;
+using Cloud.Ethereum.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Settlement.BlobStores;
 using Cloud.Silo.Archiving;
@@ -61,6 +62,23 @@ public sealed class NodeArchiveTests : IDisposable
         await Assert.ThrowsAsync<StorageException>(() => next.ReadLocksAsync(null, [], Token));
         Assert.InRange(TimeProvider.System.GetElapsedTime(begin).TotalSeconds, 60, 70);
         Assert.Equal("The archive does not answer.", Assert.Single(_alarms.Active).Cause);
+    }
+
+    [Fact]
+    public async Task A_blob_that_the_data_folder_cannot_read_is_named_and_the_archive_takes_other_locks()
+    {
+        NodeArchive archive = await StartAsync("node");
+        Hash256 name = Hash256.Parse($"0x01{new string('a', 62)}");
+        await archive.Blobs.PutAsync(name, new byte[Kzg.BlobLength], Token);
+        string file = Assert.Single(
+            Directory.GetFiles(Path.Combine(_folder, "node", "blobs"), "*", SearchOption.AllDirectories));
+        File.Delete(file);
+        File.CreateSymbolicLink(file, file);
+
+        Assert.False(await archive.KeepAsync(new LockedBlobs([name]), Token));
+
+        Assert.Equal($"The blob {name} in the data folder cannot be read.", Assert.Single(_alarms.Active).Cause);
+        Assert.True(await archive.KeepAsync(Lock, Token));
     }
 
     private async Task<NodeArchive> StartAsync(string name)
