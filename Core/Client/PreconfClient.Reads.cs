@@ -73,16 +73,21 @@ public sealed partial class PreconfClient
         {
             AccountProof proof = await _web3.AskAsync<AccountProof>("eth_getProof", [address, slots, block], token);
 
-            // What a proven trie holds is well-formed, and nothing stands for an empty account or slot.
+            // A proof of absence gives an empty leaf, which stands for an empty account or slot.
             RlpReader leaf = new(Follow(header.StateRoot, account.ToArray(), proof.AccountProofs));
             (ulong nonce, UInt256 balance, UInt256 value) = (0, default, default);
             (Hash256 storage, Hash256 code) = (KnownHashes.EmptyTrieRoot, KnownHashes.EmptyCode);
-            _ = leaf.TryReadList(out RlpReader fields) && fields.TryReadUInt64(out nonce)
+            if (!leaf.IsAtEnd && !(leaf.TryReadList(out RlpReader fields) && fields.TryReadUInt64(out nonce)
                 && fields.TryReadUInt256(out balance) && fields.TryReadHash256(out storage)
-                && fields.TryReadHash256(out code);
-            _ = slot is not null
-                && new RlpReader(Follow(storage, key, proof.StorageProof[0].Proof)).TryReadUInt256(out value);
-            return new Proven(block, nonce, balance, code, value);
+                && fields.TryReadHash256(out code)))
+            {
+                throw new VerificationException("The proven account is malformed.");
+            }
+
+            RlpReader stored = slot is null ? default : new(Follow(storage, key, proof.StorageProof[0].Proof));
+            return stored.IsAtEnd || stored.TryReadUInt256(out value)
+                ? new Proven(block, nonce, balance, code, value)
+                : throw new VerificationException("The proven slot is malformed.");
         }, token);
     }
 
@@ -109,5 +114,6 @@ public sealed partial class PreconfClient
 
     private sealed record SignedBlock(Committee Committee, ChunkProposal Chunk, ChunkCertificate Certificate);
 
-    private sealed record Proven(object Block, ulong Nonce, UInt256 Balance, Hash256 CodeHash, UInt256 Value);
+    private sealed record Proven(
+        Dictionary<string, string> Block, ulong Nonce, UInt256 Balance, Hash256 CodeHash, UInt256 Value);
 }

@@ -12,14 +12,16 @@ public sealed class L1ReadException(string message, Exception? cause = null) : P
 /// <summary>The gateway has said something that L1 or the committee's signatures do not show.</summary>
 public sealed class VerificationException(string message) : PreconfException(message);
 
-/// <summary>Only the gateway says so, and the transaction can still run. Pay again only with the same nonce.</summary>
+/// <summary>The gateway reports that the transaction was dropped.</summary>
+/// <remarks>No signature shows that, and the transaction can still run. Pay again only with the same nonce.</remarks>
 public sealed class DroppedException(string message) : PreconfException(message);
 
-/// <summary>The transaction has the status, but has paid nothing besides its fee.</summary>
+/// <summary>The transaction has the status, but has reverted. It has paid nothing besides its fee.</summary>
 public sealed class RevertedException(string message) : PreconfException(message);
 
-/// <summary>The transaction has the status, but a rollback of the chain can take it back.</summary>
+/// <summary>The transaction has the status, but a prover vetoes or disputes it. A rollback can follow.</summary>
 public sealed class VetoException(string message) : PreconfException(message);
 
-/// <summary>The transaction may still reach the status, so do not pay again under another nonce.</summary>
+/// <summary>The wait has timed out.</summary>
+/// <remarks>The transaction may still reach the status, so do not pay again under another nonce.</remarks>
 public sealed class StatusTimeoutException(string message, Exception? cause = null) : PreconfException(message, cause);

@@ -19,6 +19,9 @@ internal sealed record SponsorBook(
     /// <summary>Each change writes all claims, at about 200 bytes each.</summary>
     public const int MaxClaims = 2000;
 
+    /// <summary>Leaves the secret out.</summary>
+    public override string ToString() => $"The sponsor {Account}";
+
     /// <inheritdoc/>
     public static string Part => "sponsor";
 
@@ -46,6 +49,9 @@ internal sealed record SponsorClaim(
 [GenerateSerializer, Immutable, Alias("SetSponsorship")]
 internal sealed record SetSponsorship(Sponsorship Wanted, string Account, string Secret) : ITenantCommand<SponsorBook>
 {
+    /// <summary>Leaves the secret out.</summary>
+    public override string ToString() => $"Set {Wanted}";
+
     /// <inheritdoc/>
     public TenantChange<SponsorBook> Apply(SponsorBook state, DateTimeOffset now)
     {
@@ -80,7 +86,7 @@ internal sealed record AddSponsorClaim(SponsorClaim Claim, int Earlier) : ITenan
 
         if (state.Find(Claim.Key) is not { } key || key.SpentWei + SponsorBook.MostOf(claims, key.Key) > key.BudgetWei)
         {
-            return new(state, TenantRefusal.TooManyOfOwner);
+            return new(state, TenantRefusal.OverBudget);
         }
 
         return claims.Length > SponsorBook.MaxClaims
@@ -108,6 +114,7 @@ internal sealed record SettleSponsorClaims(ulong Below, ImmutableDictionary<stri
     /// <inheritdoc/>
     public TenantChange<SponsorBook> Apply(SponsorBook state, DateTimeOffset now)
     {
+        // The most that a mined transaction can cost is what it has paid.
         SponsorClaim[] due =
         [
             .. state.Claims.Where(claim => claim.Nonce < Below).GroupBy(static claim => claim.Nonce)

@@ -17,4 +17,7 @@ internal enum TenantRefusal
 
     /// <summary>Another request has changed it a moment ago.</summary>
     Outdated,
+
+    /// <summary>The API key's budget for gas does not cover it.</summary>
+    OverBudget,
 }

@@ -84,6 +84,7 @@ internal sealed class BundlerMethods(ChainReader chain, CallGate gate, Sponsor s
 
     private static void WriteOperation(Utf8JsonWriter writer, Hash256 hash, Address entryPoint, TransactionView mined)
     {
+        // Only a bundle of the form that the sponsor sends is decoded.
         if (!mined.Transaction.TryGetSender(out Address payer)
             || UserOperation.Of(mined.Transaction, payer) is not { } one)
         {
@@ -137,7 +138,11 @@ internal sealed class BundlerMethods(ChainReader chain, CallGate gate, Sponsor s
     private ValueTask<RpcError?> EstimateAsync(Request request) => gate.RunAsync(
         execution =>
         {
-            RpcError? refusal = request.Trial(execution).Estimate(out ulong verification, out ulong call);
+            if (request.Trial(execution).Estimate(out ulong verification, out ulong call) is { } refusal)
+            {
+                return refusal;
+            }
+
             Utf8JsonWriter writer = request.Call.Result;
             writer.WriteStartObject();
 
@@ -146,24 +151,30 @@ internal sealed class BundlerMethods(ChainReader chain, CallGate gate, Sponsor s
             writer.WriteQuantity("verificationGasLimit"u8, verification);
             writer.WriteQuantity("callGasLimit"u8, call);
             writer.WriteEndObject();
-            return refusal;
+            return null;
         },
         request.Call);
 
     private async ValueTask<RpcError?> SendAsync(Request request)
     {
-        (Hash256 hash, TransactionFields fields, RpcError? failure) = (default, new(), null);
-        RpcError? refusal = await gate.RunAsync(
+        (Hash256 hash, TransactionFields fields, RpcError? simulationError) = (default, new(), null);
+        RpcError? error = await gate.RunAsync(
             execution =>
             {
-                RpcError? unknown = request.Trial(execution).FindHash(out hash);
-                failure = unknown ?? request.Trial(execution).Check(request.Key.Contracts, out fields);
-                return unknown;
+                RpcError? hashError = request.Trial(execution).FindHash(out hash);
+                simulationError = hashError ?? request.Trial(execution).Check(request.Key.Contracts, out fields);
+                return hashError;
             },
             request.Call);
-        refusal ??= await sponsor.PayAsync(request.Key.Key, hash, fields, failure, request.Call.Cancellation);
-        request.Call.Result.WriteHash(hash);
-        return refusal;
+
+        // The repetition of an operation that has run fails its simulation, and must still get its hash.
+        error ??= await sponsor.PayAsync(request.Key.Key, hash, fields, simulationError, request.Call.Cancellation);
+        if (error is null)
+        {
+            request.Call.Result.WriteHash(hash);
+        }
+
+        return error;
     }
 
     private async ValueTask<RpcError?> FindAsync(

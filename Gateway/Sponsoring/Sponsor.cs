@@ -156,7 +156,7 @@ internal sealed class Sponsor(
                 {
                     case null:
                         return await SubmitAsync(signed, reply.Record.As<SponsorBook>().Claims[^1]);
-                    case TenantRefusal.TooManyOfOwner:
+                    case TenantRefusal.OverBudget:
                         return new(BundlerErrorCode.NotSponsored, $"the budget of the key {key} is used up: the "
                             + $"operation can cost {EtherAmount.Text(most)}");
                     case TenantRefusal.TooMany:

@@ -6,8 +6,11 @@ using Cloud.Protocol.Voting;
 
 namespace Cloud.Gateway.Status;
 
-/// <summary>How the records of slots are stored: as compressed JSON of their settable properties.</summary>
-/// <remarks>So the name of such a property is part of the stored format, also in the types that it refers to.</remarks>
+/// <summary>Compresses the stored records of statuses, and gives the JSON options for those of slots.</summary>
+/// <remarks>
+/// A slot's record is the JSON of its settable properties. So the name of such a property is part of the stored format,
+/// also in the types that it refers to.
+/// </remarks>
 internal static class StoredForm
 {
     /// <summary>Those of the API, but times keep their ticks, from which durations are computed.</summary>

@@ -160,7 +160,7 @@ contract Mishaps is Rig {
         bytes memory overruling = _schedule(abi.encodeWithSignature("overrule(address)", VM.addr(THIRD)));
         _pass(16 days);
         _refuse(STRANGER, _governor, replacement, Authority.UsersCannotLeave.selector);
-        _try(_governor, overruling);
+        _check(!_try(_governor, overruling), "the owner can overrule a veto");
         _pass(3 days);
         _refuse(STRANGER, _portal, theft, ProofModule.RootVetoed.selector);
         _judge(_tip, false);

@@ -151,7 +151,7 @@ public sealed class SponsoringTests : IAsyncLifetime
         // The gateway of a claim has died, so another one takes the nonce.
         now += TimeSpan.FromMinutes(1);
         Assert.Null(Claim(0, "b", 40) ?? Claim(1, "c", 50) ?? Claim(2, "d", 10));
-        Assert.Equal(TenantRefusal.TooManyOfOwner, Claim(3, "e", 1));
+        Assert.Equal(TenantRefusal.OverBudget, Claim(3, "e", 1));
 
         SettleSponsorClaims settle = new(2, [KeyValuePair.Create("a", 7m)]);
         book = settle.Apply(settle.Apply(book, now).State, now).State;

@@ -15,6 +15,7 @@ namespace Cloud.Host.Tests.Archiving;
 [Trait("Category", "Slow")]
 public sealed class ArchivedBackupTests : IDisposable
 {
+    private const string LacksKeys = "keys that the data folder lacks";
     private const string Password = "a long sentence";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("archived-").FullName;
@@ -92,8 +93,7 @@ public sealed class ArchivedBackupTests : IDisposable
         StorageException refusal = Assert.Throws<StorageException>(
             () => RollupBackup.Restore(Backup, Path.Combine(_folder, "restored"), default, [], "another"));
         Assert.Contains("cannot be decrypted", refusal.Rule, StringComparison.Ordinal);
-        refusal = await Assert.ThrowsAsync<StorageException>(() => BackupOf(_old).CopyAsync(_token));
-        Assert.Contains("keys that the data folder lacks", refusal.Rule, StringComparison.Ordinal);
+        await AssertRefusedAsync(BackupOf(_old), LacksKeys);
         await File.WriteAllTextAsync(KeysOf(_node), "{", _token);
         await Assert.ThrowsAsync<StorageException>(() => BackupOf(_node).CopyAsync(_token));
         Assert.Equal(kept, await File.ReadAllBytesAsync(Backup, _token));
@@ -110,7 +110,7 @@ public sealed class ArchivedBackupTests : IDisposable
         await old.RecallAsync(_token);
 
         Assert.False(old.HasRecalledKeys);
-        await Assert.ThrowsAsync<StorageException>(() => old.CopyAsync(_token));
+        await AssertRefusedAsync(old, "has another password");
         File.Delete(Backup);
         await old.CopyAsync(_token);
         Assert.True(BackupArchive.IsSealed(await File.ReadAllBytesAsync(Backup, _token)));
@@ -119,20 +119,25 @@ public sealed class ArchivedBackupTests : IDisposable
     [Fact]
     public async Task A_folder_without_the_sponsors_key_or_with_a_damaged_file_does_not_replace_the_backup()
     {
-        StoreTenants(_node, WithSponsor("first"));
+        StoreTenants(_node, WithSponsor("first", version: 1));
         await BackupOf(_node).CopyAsync(_token);
-        await Assert.ThrowsAsync<StorageException>(() => BackupOf(_old).CopyAsync(_token));
+        byte[] kept = await File.ReadAllBytesAsync(Backup, _token);
+        await AssertRefusedAsync(BackupOf(_old), LacksKeys);
 
-        StoreTenants(_old, WithSponsor("second") with { Sponsor = WithSponsor("second").Sponsor with { Version = 0 } });
+        // The backup's record is newer, and must still not replace another key.
+        StoreTenants(_old, WithSponsor("second", version: 0));
         await BackupOf(_old).RecallAsync(_token);
         Assert.Equal("second", TenantBackup.Load(TenantsOf(_old))!.Sponsor.State.Secret);
-        await Assert.ThrowsAsync<StorageException>(() => BackupOf(_old).CopyAsync(_token));
+        await AssertRefusedAsync(BackupOf(_old), LacksKeys);
 
         await File.WriteAllTextAsync(Path.Combine(_node, RollupBackup.PaymentsFile), "[{", _token);
-        await Assert.ThrowsAsync<StorageException>(() => BackupOf(_node).CopyAsync(_token));
+        await AssertRefusedAsync(BackupOf(_node), "is damaged");
+        Assert.Equal(kept, await File.ReadAllBytesAsync(Backup, _token));
 
-        static TenantArchive WithSponsor(string secret) =>
-            TenantArchive.Of(TenantConfig.Empty) with { Sponsor = new(1, SponsorBook.Empty with { Secret = secret }) };
+        static TenantArchive WithSponsor(string secret, int version) => TenantArchive.Of(TenantConfig.Empty) with
+        {
+            Sponsor = new(version, SponsorBook.Empty with { Secret = secret }),
+        };
     }
 
     [Fact]
@@ -144,7 +149,7 @@ public sealed class ArchivedBackupTests : IDisposable
         await own.RecallAsync(_token);
 
         Assert.Single(RollupKeys.Peek(KeysOf(_node), Password)!.Validators);
-        await Assert.ThrowsAsync<StorageException>(() => own.CopyAsync(_token));
+        await AssertRefusedAsync(own, LacksKeys);
     }
 
     private static string KeysOf(string folder) => Path.Combine(folder, RollupKeys.FileName);
@@ -153,6 +158,11 @@ public sealed class ArchivedBackupTests : IDisposable
 
     private static void StoreTenants(string folder, TenantArchive tenants) =>
         File.WriteAllText(TenantsOf(folder), JsonSerializer.Serialize(tenants, TenantArchive.Json));
+
+    private async Task AssertRefusedAsync(ArchivedBackup backup, string cause) => Assert.Contains(
+        cause,
+        (await Assert.ThrowsAsync<StorageException>(() => backup.CopyAsync(_token))).Rule,
+        StringComparison.Ordinal);
 
     private ArchivedBackup BackupOf(string folder) =>
         new(new FolderStore(Path.Combine(_folder, "archive")), folder, RollupDeployment.Load(folder)!, Password);

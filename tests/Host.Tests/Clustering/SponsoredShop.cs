@@ -84,7 +84,8 @@ internal sealed class SponsoredShop(string key)
 
     private async Task SetBudgetAsync(HostApi api, ulong wei)
     {
-        object terms = new { budgetEther = (_budget = wei) / 1e18m, contracts = (string[])[Shop] };
+        _budget = wei;
+        object terms = new { budgetEther = wei / 1e18m, contracts = (string[])[Shop] };
         Assert.Equal(HttpStatusCode.OK, (await api.SendAsync(HttpMethod.Put, $"{Book}/shop", terms)).Status);
     }
 
