@@ -32,13 +32,13 @@ public sealed partial class ChunkBuilder
     /// <summary>Whether a transaction or bundle with a gas limit is stopped if it turns out slow.</summary>
     /// <remarks>
     /// Nothing may pass in an order that others have made. One that has run aside in vain runs here, so that it gets in
-    /// even if its values always change.
+    /// even if its values always change. So do all while too much has run aside in vain.
     /// </remarks>
     private bool MayStop((Transaction, Address) first, ulong gas) =>
-        gas > SlowGasBudget.ModestGas && _plan.RunAside is not null
+        gas > SlowGasBudget.ModestGas && _plan.RunAside is not null && _pool.WastedTime.HasRest
         && !_selection.IsFixed && !_selection.IsFromDraft && _pool.Order is null && !_pool.WastedNonces.Contains(first);
 
-    /// <summary>Whether it could be slow too, or could replace what runs aside and so spare it the fee.</summary>
+    /// <summary>Whether it could be slow too, or is of a sender who could replace what runs aside.</summary>
     private bool IsBehindAside(Address sender, ulong gas)
     {
         if (_aside is null)

@@ -72,6 +72,8 @@ public sealed partial class ChunkBuilder
                 SetAside(candidate.Members, isConditional: true);
                 break;
             case TrialOutcome.Fails failure:
+                // A failure uses up no nonce, so one conflict would otherwise let all its later trials run here.
+                _pool.WastedNonces.Remove(candidate.Members[0]);
                 _pool.FailIn(candidate, failure.Reason, _plan.Context.Number, _plan.Context.Timestamp);
                 break;
             default:
@@ -80,34 +82,34 @@ public sealed partial class ChunkBuilder
     }
 
     /// <summary>Tries a candidate again, at the place where it would stand now.</summary>
-    /// <remarks>A run that is not used counts as a failed trial, also if a review has dropped it meanwhile.</remarks>
+    /// <remarks>
+    /// A conflict is no failure, because anybody can cause one. A candidate that is gone meanwhile counts as failed.
+    /// </remarks>
     private void TakeConditional(AsideRun run)
     {
         (Transaction Transaction, Address) first = run.Members[0];
-        TimeSpan waste = run.Took;
-        if (_pool.FindCandidate(first.Transaction.Hash) is { } candidate
-            && candidate.Members.SequenceEqual(run.Members))
+        if (_pool.FindCandidate(first.Transaction.Hash) is not { } candidate
+            || !candidate.Members.SequenceEqual(run.Members))
         {
-            // A bundle's trial shows that all which has no record is short.
-            ShortCalls calls = new(run.Records, run.Members.Length == 1 ? ShortCalls.Allowance : long.MaxValue);
-            switch (TrySoundly(candidate, new ShortCalls(run.Records), run.Took))
-            {
-                case TrialOutcome.Fails failure:
-                    _pool.FailIn(candidate, failure.Reason, _plan.Context.Number, _plan.Context.Timestamp);
-                    return;
-                case TrialOutcome.Passes when Include(candidate, calls):
-                    waste = run.WasteBeside(calls.Repeated);
-                    break;
-                default:
-                    _pool.WastedNonces.Add(first);
-                    break;
-            }
+            ChargeFailure(first, gas: 0, run.Took);
+            return;
         }
 
-        if (waste > TimeSpan.Zero)
+        // A bundle's trial shows that all which has no record is short.
+        ShortCalls calls = new(run.Records, run.Members.Length == 1 ? ShortCalls.Allowance : long.MaxValue);
+        switch (TrySoundly(candidate, new ShortCalls(run.Records), run.Took))
         {
-            ChargeFailure(first, gas: 0, waste);
+            case TrialOutcome.Fails failure:
+                _pool.FailIn(candidate, failure.Reason, _plan.Context.Number, _plan.Context.Timestamp);
+                return;
+            case TrialOutcome.Passes when Include(candidate, calls):
+                break;
+            default:
+                _pool.WastedNonces.Add(first);
+                break;
         }
+
+        _pool.WastedTime.Charge(run.WasteBeside(calls.Repeated));
     }
 
     private void ChargeFailure((Transaction, Address) first, ulong gas, TimeSpan spent)

@@ -10,7 +10,7 @@ namespace Cloud.Execution.Building;
 /// <remarks>
 /// The steps are <see cref="Fill"/>, <see cref="Close"/>, then the caller signs, journals and emits, then <see cref="Confirm"/>; <see cref="RunAsync"/> does them at their times.
 /// Best transactions first, at the moment of selection; what is in a flashblock never moves. Between two transactions the clock is read, so that a flashblock is late
-/// by one transaction at most. No transaction can end the chunk: what cannot be part of it is left out.
+/// by one transaction at most, unless it waits for a slow call. No transaction can end the chunk: what cannot be part of it is left out.
 /// </remarks>
 public sealed partial class ChunkBuilder : IDisposable
 {
@@ -215,8 +215,10 @@ public sealed partial class ChunkBuilder : IDisposable
         RequireOpen();
 
         // Nothing can overtake in a fixed order, so one large gas limit would hold it up until the last flashblock.
-        ChunkLimits budget =
-            _selection.IsFixed ? _limits : FlashblockBudget.Through(in _limits, _trigger, _plan.Schedule.Count);
+        // A flashblock that waits for a slow call gets no further share, and that call's room could fill the first.
+        ChunkLimits budget = _selection.IsFixed || WaitsForAside
+            ? _limits
+            : FlashblockBudget.Through(in _limits, _trigger, _plan.Schedule.Count);
         DateTimeOffset until = FillUntil;
         DateTimeOffset showAt = _time.GetUtcNow() + _pace.Longest;
         while (true)
@@ -345,8 +347,7 @@ public sealed partial class ChunkBuilder : IDisposable
 
         ulong gasBefore = _execution.Used.Gas;
 
-        // While too much has run aside in vain, a slow call runs here, where it is sure to pay.
-        bool mayStop = MayStop((transaction, sender), transaction.GasLimit) && _pool.WastedTime.HasRest;
+        bool mayStop = MayStop((transaction, sender), transaction.GasLimit);
         switch (ExecuteSoundly(transaction, in sender, mayStop ? new ShortCalls() : null))
         {
             case TransactionResult.Included:

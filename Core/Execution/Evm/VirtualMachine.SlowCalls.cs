@@ -13,6 +13,7 @@ public sealed partial class VirtualMachine
     private bool _isStopped;
 
     /// <summary>As <see cref="Execute"/>, but stops soon after an amount of gas or of slow gas.</summary>
+    /// <remarks>Divisions and modular arithmetic count only by their gas, which keeps the interpreter fast.</remarks>
     /// <param name="message">The call.</param>
     /// <param name="allowance">That amount. What the call has spent is taken off.</param>
     /// <returns>Null if it was stopped. The transaction must be abandoned then.</returns>
@@ -20,7 +21,7 @@ public sealed partial class VirtualMachine
     {
         try
         {
-            _mostSlowGas = allowance;
+            (_mostSlowGas, _floor) = (allowance, 0);
             MoveFloor(message.Gas - allowance);
             ExecutionResult result = Execute(in message);
             allowance -= WorkOf(in message, result);

@@ -38,6 +38,14 @@ internal sealed class FailedNonces
         }
     }
 
+    public void Remove((Transaction Transaction, Address Sender) first)
+    {
+        lock (_gate)
+        {
+            _failed.Remove(KeyOf(first));
+        }
+    }
+
     private static (Address, ulong) KeyOf((Transaction Transaction, Address Sender) first) =>
         (first.Sender, first.Transaction.Nonce);
 }

@@ -30,7 +30,7 @@ public sealed partial class TransactionPool
     /// <summary>The time of first failures. Only this holds back the other senders.</summary>
     internal FailureTime FirstFailureTime { get; }
 
-    /// <summary>The time of plain slow calls that were recorded beside a builder in vain.</summary>
+    /// <summary>The time of slow calls that were recorded beside a builder in vain.</summary>
     internal FailureTime WastedTime { get; }
 
     /// <summary>Those whose trial has failed.</summary>

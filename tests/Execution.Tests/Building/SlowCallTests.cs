@@ -141,6 +141,35 @@ public sealed class SlowCallTests
     }
 
     [Fact]
+    public void A_bundle_whose_values_have_changed_has_not_failed_and_gets_in_at_once()
+    {
+        using AsideFixture fixture = new(SlowCounting, Counter);
+        fixture.AddBundle(Call(0));
+        fixture.Chunk.Add(Count(1, 0));
+        Assert.Single(fixture.Show());
+
+        EndLongRun(fixture);
+        Assert.Equal([Call(0).Hash], fixture.Show());
+        Assert.True(fixture.Chunk.Pool.FirstFailureTime.HasRest);
+        fixture.Seal();
+    }
+
+    [Fact]
+    public void One_conflict_lets_only_one_failing_trial_run_in_the_builder()
+    {
+        using AsideFixture fixture = new(SlowCounting, Counter);
+        Conditions impossible = new() { PaysCoinbase = ulong.MaxValue };
+        fixture.Add(impossible, Call(0));
+        fixture.Chunk.Add(Count(1, 0));
+        Assert.Single(fixture.Show());
+        fixture.EndRun();
+        Assert.Empty(fixture.Show());
+        Assert.IsType<PoolStatus.Dropped>(fixture.Chunk.Pool.Status(Call(0).Hash));
+
+        Assert.False(fixture.Chunk.Pool.WastedNonces.Contains((Call(0), Wallets[0].Address)));
+    }
+
+    [Fact]
     public void A_sender_cannot_replace_its_call_to_have_had_it_run_for_nothing()
     {
         using AsideFixture fixture = new(Slow);

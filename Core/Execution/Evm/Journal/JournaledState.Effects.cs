@@ -52,10 +52,17 @@ public sealed partial class JournaledState
     }
 
     /// <summary>Runs a call and undoes it. Its slow gas is that of a block in which no code has run yet.</summary>
-    /// <remarks>Every slot that the state has met counts as read, so the state should be new.</remarks>
     internal CallEffects RecordEffects(Action call)
     {
-        _accounts.ForEach(static account => (account.IsSeen, account.Compiled) = (false, null));
+        foreach (JournaledAccount account in _accounts)
+        {
+            (account.IsSeen, account.Compiled) = (false, null);
+            for (int i = 0; i < account.Slots.Slots.Length; i++)
+            {
+                account.Slots[i].IsSeen = false;
+            }
+        }
+
         (Snapshot start, long coldKeys) = (TakeSnapshot(), ColdKeys);
         call();
         ImmutableArray<CallEffects.Write> writes =
@@ -115,7 +122,7 @@ public sealed partial class JournaledState
         account.Address,
         ValueOf(account),
         IsOccupied(account),
-        [.. account.Slots.Slots.ToArray().Select(static slot => (slot.Key, slot.Current))]);
+        [.. from slot in account.Slots.Slots.ToArray() where slot.IsSeen select (slot.Key, slot.Current)]);
 
     private CallEffects.Write WriteOf(JournalEntry entry)
     {

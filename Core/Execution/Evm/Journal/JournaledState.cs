@@ -267,6 +267,7 @@ public sealed partial class JournaledState
         }
 
         ref StorageSlot slot = ref account.Slots[index];
+        slot.IsSeen = true;
         wasCold = slot.WarmTransaction != _transaction;
         if (wasCold)
         {

@@ -23,4 +23,7 @@ internal struct StorageSlot
 
     /// <summary>Whether the slot stands in its account's list of dirty slots.</summary>
     public bool IsDirty;
+
+    /// <summary>Whether anything has asked for the slot since a recording began.</summary>
+    public bool IsSeen;
 }
