@@ -53,7 +53,7 @@ internal static class CloudCommand
     }
 
     /// <summary>Lets a command and those below it end with a message and an exit code if L1, a file or a setting fails.</summary>
-    private static void ReportFailures(Command command, Terminal terminal)
+    internal static void ReportFailures(Command command, Terminal terminal)
     {
         if (command.Action is AsynchronousCommandLineAction action)
         {

@@ -90,6 +90,9 @@ internal sealed class Rehearsal(Terminal terminal, Site site, string url)
             EnableDefaultExceptionHandler = false,
             ProcessTerminationTimeout = null,
         };
+
+        // A failure of this step is a finding, and must not end the report.
+        CloudCommand.ReportFailures(command, terminal);
         return await command.Parse(arguments).InvokeAsync(inside, token) == ExitCode.Right;
     }
 

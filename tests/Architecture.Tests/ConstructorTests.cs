@@ -13,7 +13,8 @@ public sealed partial class ConstructorTests
     [Fact]
     public void No_constructor_of_consensus_or_the_replica_has_more_than_ten_parameters() => Assert.Equal(
         TooLarge,
-        SourceFile.Of("Consensus").Concat(SourceFile.Of("Replica")).SelectMany(static file => Constructors(file.Text))
+        SourceFile.Of("Consensus").Concat(SourceFile.Of("Batches")).Concat(SourceFile.Of("Replica"))
+            .SelectMany(static file => Constructors(file.Text))
             .Where(static one => one.Parameters > MaxParameters).Select(static one => one.Type).Order());
 
     [Theory]

@@ -67,7 +67,7 @@ public sealed partial class LayoutTests
     [Fact]
     public void Consensus_and_network_do_not_reference_orleans()
     {
-        Queue<string> projects = new(["Consensus", "Network"]);
+        Queue<string> projects = new(["Consensus", "Batches", "Network"]);
         while (projects.TryDequeue(out string? project))
         {
             XDocument file = Repository.ProductProjects[project];
