@@ -77,8 +77,8 @@ internal sealed class CheckpointExecution(
         CheckpointHeader header = data.Header;
         if (header.Parent != _tip.Posted.Record.PayloadHash || header.FirstBlock != _parent.Number + 1)
         {
-            return new(
-                posted.Number, 0, $"it must build on block {_parent.Number}, and begins with block {header.FirstBlock}");
+            string misplaced = $"it must build on block {_parent.Number}, and begins with block {header.FirstBlock}";
+            return new(posted.Number, 0, misplaced);
         }
 
         // Inside a batch the contract applies forced inclusion to a count that it cannot compare with the header.

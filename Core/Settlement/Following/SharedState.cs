@@ -28,7 +28,7 @@ internal sealed class SharedState(IVerifiedChain replica, FollowerBookmarks book
             Cause = HaltCause.Obstructed,
         };
 
-    /// <summary>A prune can take the follower back to the bookmark's first block, which the replica must have.</summary>
+    /// <summary>A prune can go back to the bookmark's first block, so the replica must have that.</summary>
     public override FollowerBookmarks.Bookmark? FindBookmark()
     {
         FollowerOrigin? origin = Origin;
