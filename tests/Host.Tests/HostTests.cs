@@ -158,7 +158,9 @@ public sealed class HostTests : IDisposable
         Assert.Contains("--password-file", errors, StringComparison.Ordinal);
     }
 
+    /// <summary>In real time a busy machine falls behind L1, and then rejects the load for minutes.</summary>
     [Fact]
+    [Trait("Time", "Driven")]
     public async Task A_run_that_waits_for_L1_ends_at_SIGTERM_and_reports_no_loss()
     {
         using HostProcess host = new(Path.Combine(_data, "chain"), SiloPorts.FindFree(), "--duration", "1s");

@@ -11,6 +11,8 @@ namespace Cloud.Testing.Load;
 public sealed class LoadRun : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan SetupLimit = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan SetupPause = TimeSpan.FromMilliseconds(500);
     private static readonly UInt256 MaxFee = 20_000_000_000UL;
     private static readonly UInt256 Tip = 1_000_000UL;
 
@@ -66,9 +68,12 @@ public sealed class LoadRun : IDisposable
         {
             // What was sent is in the report.
         }
+        finally
+        {
+            await metered.CancelAsync().ConfigureAwait(false);
+            await meter.ConfigureAwait(false);
+        }
 
-        await metered.CancelAsync().ConfigureAwait(false);
-        await meter.ConfigureAwait(false);
         return await _meter.ReportAsync(sender.Refusals, memory, _options.Duration >= MemoryMeter.ShortestJudged).ConfigureAwait(false);
     }
 
@@ -83,16 +88,43 @@ public sealed class LoadRun : IDisposable
             return;
         }
 
-        Hash256 last = default;
-        foreach (DemoCall step in contracts.Setup)
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(SetupLimit);
+        Submission? answer = null;
+        try
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            Transaction transaction = step.From.Sign(FieldsOf(step) with { ChainId = _rollup.ChainId, Nonce = _rollup.Replica.Pool.NextNonce(step.From.Address) });
-            await target.SubmitAsync(transaction).ConfigureAwait(false);
-            last = transaction.Hash;
-        }
+            Hash256 last = default;
+            foreach (DemoCall step in contracts.Setup)
+            {
+                ulong nonce = _rollup.Replica.Pool.NextNonce(step.From.Address);
+                Transaction call = step.From.Sign(FieldsOf(step) with { ChainId = _rollup.ChainId, Nonce = nonce });
+                last = call.Hash;
 
-        await _rollup.Replica.WaitForAsync<TransactionStatus.Proposed>(last, cancellationToken).ConfigureAwait(false);
+                // A node that is behind L1 rejects transactions for a while. The nonce also tells of a lost answer.
+                answer = await target.SubmitAsync(call).ConfigureAwait(false);
+                while (answer is not Submission.Accepted && _rollup.Replica.Pool.NextNonce(step.From.Address) == nonce)
+                {
+                    await Task.Delay(SetupPause, TimeProvider.System, limit.Token).ConfigureAwait(false);
+                    answer = await target.SubmitAsync(call).ConfigureAwait(false);
+                }
+
+                limit.Token.ThrowIfCancellationRequested();
+            }
+
+            await _rollup.Replica.WaitForAsync<TransactionStatus.Proposed>(last, limit.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            string cause = answer switch
+            {
+                Submission.Refused refused => refused.Why,
+                Submission.Unanswered unanswered => unanswered.Why,
+                _ => "the node has not put their transactions into a block",
+            };
+            throw new RollupStartException(
+                $"the load's contracts were not deployed within {SetupLimit.TotalMinutes} minutes: {cause}",
+                "look at the node's alarms; a slow machine needs longer slots (--slot)");
+        }
     }
 
     /// <summary>Of twenty transactions eleven are transfers, five transfers of a token, and four swaps; transfers alone where Uniswap is not installed.</summary>
