@@ -7,15 +7,11 @@ public sealed partial class ConstructorTests
 {
     private const int MaxParameters = 10;
 
-    /// <summary>The classes that are still to be split. This list only shrinks.</summary>
-    private static readonly string[] TooLarge = ["ChainEngine", "ChunkExecutions", "ChunkProducer", "OwnChunks"];
-
     [Fact]
-    public void No_constructor_of_consensus_or_the_replica_has_more_than_ten_parameters() => Assert.Equal(
-        TooLarge,
+    public void No_constructor_of_consensus_or_the_replica_has_more_than_ten_parameters() => Assert.Empty(
         SourceFile.Of("Consensus").Concat(SourceFile.Of("Batches")).Concat(SourceFile.Of("Replica"))
             .SelectMany(static file => Constructors(file.Text))
-            .Where(static one => one.Parameters > MaxParameters).Select(static one => one.Type).Order());
+            .Where(static one => one.Parameters > MaxParameters).Select(static one => one.Type));
 
     [Theory]
     [InlineData("internal sealed class One<T>(int a, Func<int, (int, T)> b, int[,] c) : Base(a, b);", 3)]

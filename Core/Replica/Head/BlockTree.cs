@@ -157,6 +157,9 @@ internal sealed class BlockTree
         }
     }
 
+    /// <inheritdoc cref="IChainStorage.Seal"/>
+    internal IStateLayer? Seal(IStateLayer state, ulong number) => _storage.Seal(state, number);
+
     /// <summary>Queues a settled or parked block for the storage, with all below it that are not queued yet.</summary>
     internal void QueueThrough(BlockId last)
     {

@@ -25,7 +25,6 @@ internal sealed class ChunkExecutions(
     RunningSlot running,
     L1Inbox inbox,
     TransactionPool pool,
-    IChainStorage storage,
     BlockRules rules,
     TargetJudge targets,
     ConsensusTimetable timetable,
@@ -85,6 +84,10 @@ internal sealed class ChunkExecutions(
 
         return work;
     }
+
+    /// <summary>Whether a chunk's verdict has been kept long enough.</summary>
+    internal bool HasExpired(ChunkWork work, DateTimeOffset now) =>
+        work.State == ChunkWorkState.Done && now > work.Deadline + options.ExecutionPatience;
 
     /// <summary>Gives a chunk up that waited too long, or asks again for what it lacks.</summary>
     internal ChunkStep Tick(ChunkWork work, DateTimeOffset now)
@@ -273,7 +276,7 @@ internal sealed class ChunkExecutions(
                     return Accept(work, session, shown);
                 }
 
-                return storage.Seal(chunk.State, chunk.Header.Number) is { } state
+                return tree.Seal(chunk.State, chunk.Header.Number) is { } state
                     ? new ChunkStep.Accept(Block(work.Proposal, chunk.Header, chunk.Hash, chunk.Transactions, chunk.Receipts, state, chunk.Changes, chunk.Used, parent))
                     : new ChunkStep.Reject(ChunkVerdict.ParentNotFound, "the parent's fork was discarded");
             case VerificationResult.StateMismatch mismatch:
@@ -424,7 +427,7 @@ internal sealed class ChunkExecutions(
     }
 
     private ChunkStep Accept(ChunkWork work, PendingSession session, PendingBlock block) =>
-        tree.Find(session.ParentHash) is { } parent && storage.Seal(block.State, block.Number) is { } state
+        tree.Find(session.ParentHash) is { } parent && tree.Seal(block.State, block.Number) is { } state
             ? new ChunkStep.Accept(Block(work.Proposal, block.Header, block.Hash, block.Transactions, block.Receipts, state, block.Changes, block.Used, parent,
                 session.Second))
             : new ChunkStep.Reject(ChunkVerdict.ParentNotFound, "the parent's state is gone");

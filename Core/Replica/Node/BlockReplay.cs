@@ -20,7 +20,7 @@ internal sealed class BlockReplay(
     TransactionStatuses statuses,
     ChainEngine engine,
     FlashblockNews news,
-    OwnChunks own,
+    IntendedFlashblocks intents,
     OwnTerms ownTerms,
     ProductionHandler production)
 {
@@ -49,7 +49,7 @@ internal sealed class BlockReplay(
                 break;
             case NodeRecord.Shown { Flashblock: var shown }:
                 ownTerms.Note(shown.Payload);
-                own.Shown(shown.Payload.Slot, shown.Payload.Chunk);
+                intents.Remove(shown.Payload.Slot, shown.Payload.Chunk);
                 if (shown.Payload.BlockNumber <= tree.Chain[0].Number)
                 {
                     journal.Record(record);

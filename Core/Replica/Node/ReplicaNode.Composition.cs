@@ -54,10 +54,12 @@ public sealed partial class ReplicaNode
     private readonly RunningSlot _running;
     private readonly ChunkExecutions _chunks;
     private readonly FlashblockNews _news;
+    private readonly ImportRuns _runs;
+    private readonly ChainReports _chainReports;
     private readonly ChainEngine _engine;
     private readonly ProposerFees _fees;
     private readonly PendingChunks _pending;
-    private readonly OwnChunks _own;
+    private readonly ParentFinder _parents;
     private readonly OwnTerms _terms;
     private readonly TermFile? _termFile;
     private readonly EvmFaults _evmFaults;
@@ -161,35 +163,42 @@ public sealed partial class ReplicaNode
             _order = new(Lists, Batches, _tree, pending, Rules, consensus, _work, time, _evmFaults.Report);
         }
 
-        _own = new OwnChunks(
-            _tree, pending, inbox, _checkpoints, storage, Rules, _fees, timetable, options, genesis.Context, _postable,
-            runsAhead: RunAhead is not null, _order, _running);
+        IntendedFlashblocks intents = new(genesis.Context);
         _termFile = options.TermPath is { } termFile ? new TermFile(termFile) : null;
         _terms = new OwnTerms(_journal, _termFile);
         JournalCompaction compaction = new(
-            _journal, _turns, _tree, pending, statuses, Batches, _own.IsIntended, _terms.ToRecords,
+            _journal, _turns, _tree, pending, statuses, Batches, intents.Contains, _terms.ToRecords,
             options.CompactAfter,
             holdsLocks: options.Chain.Late.IsPossible);
         _storeLane = new WorkLane(_work, _turns);
         BlockRecords records = new(_verdicts, _checkpoints, _attested, _proofs, _histories, _turns);
         SettledBlocks settled =
             new(_tree, storage, _journal, compaction, _turns, _storeLane, _lane, _view, records, services.Alarms);
+        settled.Released += statuses.Forget;
 
         // Import.
         _pulls = new FeedPulls(_work, time, options.PullTimeout, _turns);
-        _chunks = new ChunkExecutions(
-            _tree, pending, _running, inbox, Pool, storage, Rules, targets, consensus, options, _journal);
+        ChainFeeds feeds =
+            new(genesis.Context, consensus, options.Feed, _tree, _running, _journal, _pulls, services.Alarms);
+        feeds.Restart();
+        _runs = new ImportRuns(_lane, _verifier, _journal);
         _news = new FlashblockNews(_journal, _tree, _view, _proofs, _attested, statuses, poolFollower);
-        _engine = new ChainEngine(
-            genesis, consensus, options, _turns, _lane, _journal, _tree, pending, _running, _view, poolFollower,
-            statuses, _pulls, _chunks, _verifier, _verdicts, _second, _checkpoints, _news, settled,
-            services.Alarms);
+        FlashblockImport flashblocks = new(pending, _runs, _news, _second, poolFollower, _view, _journal);
+        _chunks = new(_tree, pending, _running, inbox, Pool, Rules, targets, consensus, options, _journal);
+        _chainReports = new ChainReports(_tree, _journal, _turns, _view, statuses, poolFollower, settled, _verdicts);
+        _engine = new(_tree, feeds, flashblocks, _chunks, _runs, _second, _checkpoints, _chainReports, _journal);
+        feeds.Fetched += _engine.HandleFetched;
+        flashblocks.Executed += _engine.HandleExecuted;
 
         // Production.
-        _production = new ProductionHandler(_own, _terms, _engine, _tree, _running, _second, _journal);
+        _parents = new ParentFinder(
+            _tree, pending, _checkpoints, intents, _running, Rules, timetable, _postable,
+            runsAhead: RunAhead is not null);
+        ChunkPlanner planner = new(_tree, pending, inbox, intents, _running, Rules, _fees, timetable, options, _order);
+        BuiltChunks built = new(_tree, pending, Rules);
+        _production = new(_parents, planner, built, _terms, intents, _engine, _tree, _running, _second, _journal);
         Builder = services.Builder;
-        _producer = new ChunkProducer(
-            genesis, timetable, time, _work, _lane, _turns, Pool, Senders, _own, _production, _evmFaults, Builder);
+        _producer = new(genesis, timetable, time, _lane, _turns, Pool, Senders, _production, _evmFaults, Builder);
 
         // Ingress.
         Intake intake = new(Senders, _turns);
@@ -214,8 +223,8 @@ public sealed partial class ReplicaNode
         _driver = new ReplicaDriver(_journal, Events, _terms, _proofs, _view, intake, deadlines);
         _newReplay = () =>
         {
-            BlockReplay blocks =
-                new(options.DataFolder, storage, _journal, _tree, statuses, _engine, _news, _own, _terms, _production);
+            BlockReplay blocks = new(
+                options.DataFolder, storage, _journal, _tree, statuses, _engine, _news, intents, _terms, _production);
             TransactionReplay transactions =
                 new(_turns, _journal, _tree, pending, poolFollower, statuses, terms, Senders, _ingress, _promises);
             return new JournalReplay(_turns, _journal, blocks, transactions, _inputs, _storedBatches, _view, _driver);

@@ -26,10 +26,10 @@ public sealed partial class ReplicaNode
     internal LostPromiseReports LostPromiseReports => _lostPromiseReports;
 
     /// <summary>Completes if L1 removes settled blocks. Only a rebuild helps then.</summary>
-    public Task<Contradiction> Contradicted => _engine.Contradicted;
+    public Task<Contradiction> Contradicted => _chainReports.Contradicted;
 
     /// <summary>Completes if a checkpoint on L1 gives another result on the stored state.</summary>
-    public Task<Contradiction> Diverged => _engine.Diverged;
+    public Task<Contradiction> Diverged => _chainReports.Diverged;
 
     /// <summary>Stops the node after the present turn, and fails <see cref="Completion"/>. Does not block.</summary>
     /// <param name="cause">Why.</param>

@@ -115,7 +115,7 @@ public sealed partial class ReplicaNode
             _ when shorter is not null => _tree.Tips.Tree.IsAncestor(shorter.BlockHash, header.BlockHash)
                 ? null
                 : "it replaces a certified chunk",
-            _ when CountUnlockedBefore(header) > OwnChunks.MaxUnlockedSlots => "too many slots below it lack a lock",
+            _ when CountUnlockedBefore(header) > ParentFinder.MaxUnlockedSlots => "too many slots below it lack a lock",
             _ => _postable?.CheckProposed(header)?.Cause,
         };
 

@@ -90,7 +90,7 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
     public long IsolatedExecutions => Interlocked.Read(ref _isolatedExecutions);
 
     /// <summary>How many chunks were executed as a whole: those that were neither built here nor shown here by their flashblocks.</summary>
-    public long WholeExecutions => _engine.WholeExecutions;
+    public long WholeExecutions => _runs.WholeExecutions;
 
     /// <summary>How often the EVM threw an exception while a block was built here.</summary>
     public long EvmExceptions => _evmFaults.Count;
@@ -306,16 +306,11 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
                 ChunkVerdict.ParentNotFound, hash, "this node lacks the parent block or the slot's L1 messages");
         }
 
-        _lane.Enter();
         Interlocked.Increment(ref _isolatedExecutions);
-        try
-        {
-            return ChunkCheck.Of(proposal, hash, await _work.RunAsync(() => Task.FromResult(_verifier.Verify(request, cancellationToken))));
-        }
-        finally
-        {
-            _lane.Leave();
-        }
+        return ChunkCheck.Of(
+            proposal,
+            hash,
+            await _lane.RunBesideAsync(() => Task.FromResult(_verifier.Verify(request, cancellationToken))));
     }
 
     /// <summary>Waits until all chunks of a checkpoint are executed here, and compares the header with them.</summary>
@@ -363,7 +358,7 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
 
     /// <summary>What the journal has of a slot that was being built when the process ended; null where nothing of it is here.</summary>
     public Task<SlotResumption?> FindResumptionAsync(ulong slot, Address producer) =>
-        _turns.AskAsync(_ => _own.FindResumption(slot, producer, _proofs.IsCertified));
+        _turns.AskAsync(_ => _parents.FindResumption(slot, producer, _proofs.IsCertified));
 
     /// <summary>Builds a chunk, flashblock by flashblock: each is signed, journaled, shown and only then emitted. Computes beside the caller.</summary>
     /// <param name="request">What to build. One chunk at a time.</param>

@@ -6,7 +6,6 @@ using Cloud.Execution.Pool;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Turns;
-using Cloud.Replica.Work;
 using Cloud.Storage;
 
 namespace Cloud.Replica.Production;
@@ -16,21 +15,17 @@ internal sealed class ChunkProducer(
     GenesisConfig genesis,
     Timetable timetable,
     TimeProvider time,
-    IWorkRunner work,
     WorkLane lane,
     TurnQueue turns,
     TransactionPool pool,
     SenderCache senders,
-    OwnChunks ownChunks,
     ProductionHandler handler,
     EvmFaults evmFaults,
     ExternalBuilder? external)
 {
-    internal Task<BuildOutcome> BuildAsync(BuildRequest request, IFlashblockPublisher publisher, CancellationToken cancellationToken)
-    {
-        lane.Enter();
-        return work.RunAsync(() => BuildChunkAsync(request, publisher, cancellationToken));
-    }
+    internal Task<BuildOutcome> BuildAsync(
+        BuildRequest request, IFlashblockPublisher publisher, CancellationToken cancellationToken) =>
+        lane.RunBesideAsync(() => BuildChunkAsync(request, publisher, cancellationToken));
 
     private async Task<BuildOutcome> BuildChunkAsync(BuildRequest request, IFlashblockPublisher publisher, CancellationToken cancellationToken)
     {
@@ -95,10 +90,6 @@ internal sealed class ChunkProducer(
         catch (StorageException exception)
         {
             return new BuildOutcome.StorageFailed(exception.Message);
-        }
-        finally
-        {
-            lane.Leave();
         }
     }
 
@@ -204,7 +195,7 @@ internal sealed class ChunkProducer(
             BuildRequest sealing = builder.HasSetAside && !HasWindowAfter(request)
                 ? request with { IsLast = true }
                 : request;
-            return (await turns.AskAsync(_ => ownChunks.Seal(sealing, plan, builder.Chunk!)), default);
+            return (await turns.AskAsync(_ => handler.Seal(sealing, plan, builder.Chunk!)), default);
 
             async Task EmitAsync(FlashblockPayload payload, BuiltFlashblock built, CancellationToken token)
             {
@@ -239,22 +230,11 @@ internal sealed class ChunkProducer(
             is NextChunk.Build;
 
     /// <summary>It may outlast a build that was given up, so the lane counts it: the node's files stay open.</summary>
-    private Task<bool> RunAside(Action run)
+    private Task<bool> RunAside(Action run) => lane.RunBesideAsync(() =>
     {
-        lane.Enter();
-        return work.RunAsync(() =>
-        {
-            try
-            {
-                run();
-                return Task.FromResult(true);
-            }
-            finally
-            {
-                lane.Leave();
-            }
-        });
-    }
+        run();
+        return Task.FromResult(true);
+    });
 
     /// <summary>Whether <see cref="BuildChunkAsync"/> has no outcome for it.</summary>
     private static bool IsUnexpected(Exception exception) => exception

@@ -14,7 +14,15 @@ namespace Cloud.Replica.Production;
 
 /// <summary>The steps of block production that read or change the chain. Called in turns only.</summary>
 internal sealed class ProductionHandler(
-    OwnChunks own, OwnTerms terms, ChainEngine engine, BlockTree tree, RunningSlot running, SecondExecutions second,
+    ParentFinder parents,
+    ChunkPlanner planner,
+    BuiltChunks builtChunks,
+    OwnTerms terms,
+    IntendedFlashblocks intents,
+    ChainEngine engine,
+    BlockTree tree,
+    RunningSlot running,
+    SecondExecutions second,
     NodeJournal journal)
 {
     private volatile bool _isSynced = true;
@@ -32,15 +40,27 @@ internal sealed class ProductionHandler(
         : !IsSynced ? new ParentChoice.NotSynced("the node has not caught up with L1 since its start")
         : tree.Tips.IsBehindL1 ? new ParentChoice.NotSynced("this node lacks the chunks of a checkpoint on L1")
         : tree.Tips.IsBehindLocks ? new ParentChoice.NotSynced("this node lacks the chunks of a locked checkpoint")
-        : own.ChooseParent(slot, isSealable: FindSealable() is not null, now);
+        : parents.Choose(slot, isSealable: FindSealable() is not null, now);
 
-    /// <inheritdoc cref="OwnChunks.Prepare"/>
-    internal (BuildOutcome? Refusal, BuildPlan? Plan) Prepare(BuildRequest request, DateTimeOffset now) =>
-        own.Prepare(request, request.Beginning is null ? null : FindSealable()?.Header.Slot, now);
+    /// <summary>What a chunk is built from; both null where its deposits have to be waited for.</summary>
+    internal (BuildOutcome? Refusal, BuildPlan? Plan) Prepare(BuildRequest request, DateTimeOffset now)
+    {
+        // The parent was chosen in an earlier turn. The place must still be free, because the first flashblock cannot
+        // be signed again.
+        ulong? sealable = request.Beginning is null ? null : FindSealable()?.Header.Slot;
+        bool isTaken = request.Beginning is { } beginning
+            && (request.Parent != tree.Head.Hash || (beginning.AdoptsOpen && sealable < request.Slot)
+                || parents.FindAwaited(request.Slot, sealable is not null, now) is not null);
+        return planner.Prepare(request, isTaken, now);
+    }
+
+    /// <summary>Keeps a chunk that is built, until it is signed.</summary>
+    internal BuildOutcome Seal(BuildRequest request, BuildPlan plan, BuiltChunk chunk) =>
+        builtChunks.Add(request, plan, chunk);
 
     /// <summary>The open chunk as it ends at its newest flashblock; null for none, or if that is invalid.</summary>
     internal ChunkProposal? FindSealable() =>
-        own.FindOpen() is { } chunk && !engine.HasFailed(chunk.Header) ? chunk : null;
+        planner.FindOpen() is { } chunk && !engine.HasFailed(chunk.Header) ? chunk : null;
 
     /// <summary>Journals a flashblock. It must not be signed before the turn is durable.</summary>
     /// <returns>False if another one may be signed at its position, or if it would not be shown.</returns>
@@ -53,7 +73,7 @@ internal sealed class ProductionHandler(
         }
 
         journal.Record(new NodeRecord.Intended(now, payload));
-        own.Intend(payload);
+        intents.Add(payload);
         terms.Journaled(payload);
         return true;
     }
@@ -83,7 +103,7 @@ internal sealed class ProductionHandler(
 
         void Shown(ulong slot, uint chunk)
         {
-            own.Shown(slot, chunk);
+            intents.Remove(slot, chunk);
             terms.Journaled(payload);
             isJournaled = true;
         }
@@ -104,7 +124,7 @@ internal sealed class ProductionHandler(
             return new AdoptOutcome.Refused(new ChainOutcome.Ignored(ChainIgnoreReason.Overtaken));
         }
 
-        if (own.FindBuilt(proposal, in hash) is not { } block)
+        if (builtChunks.Find(proposal, in hash) is not { } block)
         {
             return AdoptOutcome.NotBuiltHere.Instance;
         }
@@ -119,7 +139,7 @@ internal sealed class ProductionHandler(
         // The feed gets it too, so that its echo from the stream is a duplicate and a different one is evidence.
         Validity accepted = new Validity.Accepted(proposal.Header.Producer);
         engine.HandleChunk(new Validated<ChunkProposal>(proposal.WithoutBodies(), accepted), now);
-        own.ForgetBuiltThrough(block.Number);
+        builtChunks.ForgetThrough(block.Number);
         return AdoptOutcome.Adopted.Instance;
     }
 }

@@ -18,10 +18,22 @@ internal sealed class WorkLane(IWorkRunner work, TurnQueue turns)
     /// <summary>Where the spans of its work go; null for nowhere.</summary>
     internal Spans? Spans { get; set; }
 
-    /// <summary>Counts work of which the lane is not the host. Safe for use by several threads.</summary>
-    internal void Enter() => Interlocked.Increment(ref _running);
-
-    internal void Leave() => Interlocked.Decrement(ref _running);
+    /// <summary>Runs work at once, on no track. It counts for <see cref="IsRunning"/>. Thread-safe.</summary>
+    internal Task<T> RunBesideAsync<T>(Func<Task<T>> run)
+    {
+        Enter();
+        return work.RunAsync(async () =>
+        {
+            try
+            {
+                return await run();
+            }
+            finally
+            {
+                Leave();
+            }
+        });
+    }
 
     /// <summary>Runs work when its turn comes. Called in turns only.</summary>
     /// <param name="run">The work; an exception is its result too.</param>
@@ -41,6 +53,10 @@ internal sealed class WorkLane(IWorkRunner work, TurnQueue turns)
         _isPaused = false;
         StartDue();
     }
+
+    private void Enter() => Interlocked.Increment(ref _running);
+
+    private void Leave() => Interlocked.Decrement(ref _running);
 
     private void StartDue()
     {

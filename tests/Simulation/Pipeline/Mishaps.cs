@@ -15,7 +15,7 @@ namespace Cloud.Simulation.Pipeline;
 internal sealed class Mishaps(SimulatedPipeline pipeline)
 {
     /// <summary>Slots until a chain without a lock is given up: it builds, its windows settle, and it waits.</summary>
-    internal const int RestartSlots = OwnChunks.MaxUnlockedSlots + (int)(RestoreSlots + VotingRules.Patience);
+    internal const int RestartSlots = ParentFinder.MaxUnlockedSlots + (int)(RestoreSlots + VotingRules.Patience);
 
     // Eight of these deposits fill a slot.
     private const ulong DepositGas = 1_000_000;
