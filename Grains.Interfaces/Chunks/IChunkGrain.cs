@@ -54,19 +54,12 @@ public interface IChunkGrain : IGrainWithStringKey
     Task Expire();
 
     /// <summary>The chunk.</summary>
+    /// <param name="withBodies">False for a caller that may have its transactions already.</param>
     /// <returns>Null where nothing is known of it.</returns>
     [Alias("Pull")]
     [AlwaysInterleave]
     [ReadOnly]
-    Task<ChunkView?> Pull();
-
-    /// <summary>The chunk, for a caller that may have its transactions already.</summary>
-    /// <param name="withBodies">Whether it comes with them.</param>
-    /// <returns>Null where nothing is known of it.</returns>
-    [Alias("PullWithOrWithoutBodies")]
-    [AlwaysInterleave]
-    [ReadOnly]
-    Task<ChunkView?> Pull(bool withBodies);
+    Task<ChunkView?> Pull(bool withBodies = true);
 
     /// <summary>The attestations of a payload of this position: what its attesters answer for if re-execution shows it to be invalid.</summary>
     /// <param name="chunk">The chunk's hash.</param>

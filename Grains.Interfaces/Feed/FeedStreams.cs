@@ -1,6 +1,7 @@
 namespace Cloud.Grains.Interfaces.Feed;
 
-/// <summary>What silos tell each other. Transactions, batches and flashblocks go by direct call, <see cref="ISiloFeed.Take"/>; the others on streams, which are gossip: what they lose is announced and pulled.</summary>
+/// <summary>The topics of the gossip between silos. It goes by direct call, or on a stream.</summary>
+/// <remarks>A stream may lose events, so what it carries is also announced and pulled.</remarks>
 public static class FeedStreams
 {
     /// <summary>The stream provider.</summary>
@@ -21,8 +22,8 @@ public static class FeedStreams
     /// <summary>Chunk proposals.</summary>
     public const string Chunks = "chunks";
 
-    /// <summary>Messages of the agreement: skips, also on the stream, and what a slot's tally tells.</summary>
-    public const string Votes = "votes";
+    /// <summary>Skips, which no tally counts. They go by direct call, and on the stream too.</summary>
+    public const string Skips = "skips";
 
     /// <summary>Frames of the protocol between installations. They go by direct call.</summary>
     public const string Peers = "peers";

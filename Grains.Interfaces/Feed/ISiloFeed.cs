@@ -17,6 +17,11 @@ public interface ISiloFeed : IGrainObserver
     [OneWay]
     Task Take(string feed, [Immutable] FeedItem item);
 
+    /// <summary>A slot's tally has new proposals or certificates. The silo's heartbeat fetches what is lost.</summary>
+    [Alias("TakeVotes")]
+    [OneWay]
+    Task Take([Immutable] ImmutableArray<VotingMessage> news);
+
     /// <summary>A chunk exists.</summary>
     /// <param name="notice">Which one.</param>
     /// <returns>When it is noted.</returns>
@@ -34,24 +39,6 @@ public interface ISiloFeed : IGrainObserver
     /// <returns>When it is noted.</returns>
     [Alias("FlashblockCertified")]
     Task Certified([Immutable] FlashblockCertificate certificate);
-
-    /// <summary>Does nothing: a slot's checkpoint follows from its final chunks.</summary>
-    /// <param name="proposal">The proposal.</param>
-    /// <returns>A completed task.</returns>
-    [Alias("Proposed")]
-    Task Proposed([Immutable] CheckpointProposal proposal);
-
-    /// <summary>A quorum has signed off a slot's checkpoint.</summary>
-    /// <param name="certificate">The certificate; checked again here.</param>
-    /// <returns>When it is noted.</returns>
-    [Alias("CheckpointCertified")]
-    Task Certified([Immutable] CheckpointCertificate certificate);
-
-    /// <summary>A slot's checkpoint is locked.</summary>
-    /// <param name="certificate">The votes; checked again here.</param>
-    /// <returns>When it is noted.</returns>
-    [Alias("Locked")]
-    Task Locked([Immutable] LockCertificate certificate);
 
     /// <summary>Transactions by hash, from this silo's replica.</summary>
     /// <param name="hashes">At most <see cref="FeedLimits.MaxBodies"/>; more are not looked at.</param>

@@ -1,6 +1,7 @@
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
+using Cloud.Protocol.Voting;
 
 namespace Cloud.Grains.Interfaces.Serialization;
 
@@ -42,6 +43,15 @@ internal sealed class ChunkCertificateConverter : MessageConverter<ChunkCertific
 
 [RegisterConverter]
 internal sealed class CheckpointCertificateConverter : MessageConverter<CheckpointCertificate>;
+
+[RegisterConverter]
+internal sealed class BallotConverter : MessageConverter<Ballot>;
+
+[RegisterConverter]
+internal sealed class ViewCertificateConverter : MessageConverter<ViewCertificate>;
+
+[RegisterConverter]
+internal sealed class SkipConverter : MessageConverter<Skip>;
 
 [RegisterConverter]
 internal sealed class LockCertificateConverter : MessageConverter<LockCertificate>;

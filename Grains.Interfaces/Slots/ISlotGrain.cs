@@ -37,18 +37,13 @@ public interface ISlotGrain : IGrainWithStringKey
     [AlwaysInterleave]
     Task Certified([Immutable] FlashblockCertificate certificate);
 
-    /// <summary>Counts sign-offs of the checkpoint, or votes to lock it.</summary>
-    /// <param name="batch">At most <see cref="FeedLimits.MaxAttestations"/>.</param>
-    /// <returns>What was done with each.</returns>
-    [Alias("Attest")]
-    Task<BatchReply> Attest([Immutable] ImmutableArray<CheckpointAttestation> batch);
-
     /// <summary>Counts votes, commits, sign-offs and lock votes, and keeps their certificates.</summary>
-    /// <param name="messages">The encoded messages. What is not valid is passed over.</param>
+    /// <param name="messages">At most <see cref="FeedLimits.MaxAttestations"/>. Invalid ones are ignored.</param>
     /// <param name="closed">The slot's final checkpoint, without a signature; null if the caller knows none.</param>
-    /// <returns>The encoded certificates of the same views and checkpoint, and the blobs that members sign.</returns>
+    /// <returns>The certificates of the same views and checkpoint, and the blobs that members sign.</returns>
     [Alias("Count")]
-    Task<ImmutableArray<byte[]>> Count(ImmutableArray<byte[]> messages, CheckpointProposal? closed);
+    Task<ImmutableArray<VotingMessage>> Count(
+        [Immutable] ImmutableArray<VotingMessage> messages, [Immutable] CheckpointProposal? closed);
 
     /// <summary>Stores the checkpoint's certificate, unless there is one. Who publishes packs the stored one: after a crash it is still the same, and so are the blobs, which are signed once.</summary>
     /// <param name="certificate">The certificate as whoever asks has it.</param>
@@ -56,20 +51,6 @@ public interface ISlotGrain : IGrainWithStringKey
     [Alias("Keep")]
     [AlwaysInterleave]
     Task<CheckpointCertificate?> Keep([Immutable] CheckpointCertificate certificate);
-
-    /// <summary>Gives the slot its signed-off checkpoint, without which lock votes make no lock.</summary>
-    /// <param name="proposal">The checkpoint.</param>
-    /// <param name="certificate">Its certificate.</param>
-    /// <returns>When it has both, or takes neither.</returns>
-    [Alias("Remind")]
-    [AlwaysInterleave]
-    Task Remind([Immutable] CheckpointProposal proposal, [Immutable] CheckpointCertificate certificate);
-
-    /// <summary>The lock on the slot's checkpoint: what it takes to put it on L1 after its slot.</summary>
-    /// <returns>Null where the committee has not locked it, or the slot is forgotten here.</returns>
-    [Alias("FindLock")]
-    [AlwaysInterleave]
-    Task<LockCertificate?> FindLock();
 
     /// <summary>Removes what is stored of the slot, unless its certificates are still needed.</summary>
     /// <returns>When it is gone, or stays.</returns>

@@ -34,7 +34,7 @@ public sealed record SlotView(
     [Id(9)]
     public ImmutableArray<SiloPeer> Silos { get; init; } = [];
 
-    /// <summary>The encoded certificates of the slot's views that are stored, and the proposals without one.</summary>
+    /// <summary>The certificates of the slot's views that are stored, and the proposals without one.</summary>
     [Id(10)]
-    public ImmutableArray<byte[]> Votes { get; init; } = [];
+    public ImmutableArray<VotingMessage> Votes { get; init; } = [];
 }

@@ -36,18 +36,11 @@ public interface IValidatorGrain : IGrainWithStringKey
     [Alias("Vote")]
     Task<VoteReply> Vote(ImmutableArray<Hash256> valid);
 
-    /// <summary>Votes to lock a closed checkpoint that a quorum has signed off.</summary>
+    /// <summary>Votes to lock a signed-off checkpoint, in the blobs that the silo has packed and stored.</summary>
     /// <param name="proposal">The checkpoint, without the last chunk.</param>
-    /// <returns>The vote, or why there is none.</returns>
-    [Alias("Lock")]
-    [AlwaysInterleave]
-    Task<AttestReply<CheckpointAttestation>> Lock([Immutable] CheckpointProposal proposal);
-
-    /// <summary>Votes to lock a checkpoint in the blobs that the silo has packed and stored.</summary>
-    /// <param name="proposal">The checkpoint, without the last chunk.</param>
-    /// <param name="blobs">The versioned hashes of its blobs, at least one.</param>
+    /// <param name="blobs">The versioned hashes of its blobs; none where locks name none.</param>
     /// <returns>The vote with its signature of the blobs, or why there is none.</returns>
-    [Alias("LockInBlobs")]
+    [Alias("Lock")]
     [AlwaysInterleave]
     Task<AttestReply<CheckpointAttestation>> Lock(
         [Immutable] CheckpointProposal proposal, [Immutable] ImmutableArray<Hash256> blobs);

@@ -155,7 +155,7 @@ internal sealed partial class ChunkGrain(
         return MessageReply.Accepted;
     }
 
-    public async Task<ChunkView?> Pull()
+    public async Task<ChunkView?> Pull(bool withBodies)
     {
         if (await Tally() is not { } tally)
         {
@@ -164,17 +164,13 @@ internal sealed partial class ChunkGrain(
 
         ChunkCertificate? certificate = tally.Certificate(AttestationKind.Executed);
         return new ChunkView(
-            [.. tally.Proposals.Select(Stored)],
+            [.. tally.Proposals.Select(one => withBodies ? Stored(one) : one.WithoutBodies())],
             certificate,
             tally.Signers(AttestationKind.Executed),
             tally.Committee.Quorum,
             tally.Missing(AttestationKind.Executed),
             [.. tally.AttendanceOf(AttestationKind.Executed).Where(member => member.Attendance == Attendance.Late).Select(member => member.Member)]);
     }
-
-    public async Task<ChunkView?> Pull(bool withBodies) => await Pull() is { } view
-        ? view with { Proposals = [.. view.Proposals.Select(one => withBodies ? one : one.WithoutBodies())] }
-        : null;
 
     public async Task<ImmutableArray<ChunkAttestation>> PullAttestations(Hash256 chunk)
     {

@@ -157,7 +157,7 @@ internal sealed partial class SlotGrain(
             missing)
         {
             Lock = _lock ?? FindInBacklog(),
-            Votes = [.. _told.Where(static told => told.Key is Ballot or ViewCertificate).Select(told => told.Value)],
+            Votes = [.. _told.Where(static told => told is Ballot or ViewCertificate)],
             Silos =
             [
                 .. _silos.Where(silo => Now - silo.Value.EnteredAt < Presence)
@@ -191,9 +191,6 @@ internal sealed partial class SlotGrain(
         (_tally, _stored) = (tally, stored);
         return tally;
     }
-
-    private MessageReply Refusal() =>
-        _isPosition && rollup.IsNear(_slot, Now) ? Replies.CommitteeUnknown : Replies.NoSuchPosition;
 
     // After a reorganisation, lock votes and a late publication both need the stored certificate.
     private bool IsNeeded() =>
@@ -252,7 +249,7 @@ internal sealed partial class SlotGrain(
         }
     }
 
-    /// <summary>Positions that a silo held when it ended have nobody who forgets them.</summary>
+    /// <summary>Deletes old tallies, including those that a dead silo left behind.</summary>
     private async Task ExpireBefore(ulong slot)
     {
         await Task.Delay(options.Stagger, time);

@@ -41,7 +41,7 @@ internal sealed partial class StoredSlot(
     /// <summary>Adds what is stored to the tally.</summary>
     internal void Restore()
     {
-        object[] stored =
+        VotingMessage[] stored =
             [.. state.State.Certificates.Concat(state.State.Views ?? []).Select(Read).Where(IsOfCommittee)];
         _views.Clear();
         foreach (ViewCertificate certificate in stored.OfType<ViewCertificate>())
@@ -78,11 +78,11 @@ internal sealed partial class StoredSlot(
         await _writing;
     }
 
-    private static object Read(byte[] encoded) => VotingMessages.Decode(encoded)
+    private static VotingMessage Read(byte[] encoded) => VotingMessages.Decode(encoded)
         ?? throw new InvalidDataException("The stored state of a slot holds what is no certificate.");
 
     /// <summary>A reorganisation can draw a committee anew. Peers take the old certificates as forged.</summary>
-    private bool IsOfCommittee(object stored) => stored switch
+    private bool IsOfCommittee(VotingMessage stored) => stored switch
     {
         ViewCertificate votes => votes.Check(domains, tally.Committee) is CertificateCheck.Valid,
         CheckpointCertificate votes => votes.Check(domains, tally.Committee) is CertificateCheck.Valid,

@@ -22,7 +22,6 @@ using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Signing;
-using Cloud.Protocol.Voting;
 using Cloud.Settlement.LatePublishing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -69,7 +68,7 @@ internal sealed partial class ValidatorGrain(
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        // Where a silo has fetched it, that says nothing of the grains which it calls.
+        // Clear the placement hint, or the grains that this one calls inherit it.
         RequestContext.Remove(IPlacementDirector.PlacementHintKey);
         _isValidator = GrainKeys.TryReadValidator(this.GetPrimaryKeyString(), out Address of, out _self)
             && of == rollup.Context.Rollup;
@@ -186,14 +185,13 @@ internal sealed partial class ValidatorGrain(
     {
         ForgetEndedDuties();
         return _voter is not null && await _voter.VoteAsync(valid) is var answer
-            ? new([.. answer.Messages.Select(VotingMessages.Encode)], answer.IsComplete, answer.CommittedSlot)
+            ? new(answer.Messages, answer.IsComplete, answer.CommittedSlot)
             : new([], IsComplete: true, CommittedSlot: null);
     }
 
-    public Task<AttestReply<CheckpointAttestation>> Lock(CheckpointProposal proposal) => VoteToLock(proposal, null);
-
     public Task<AttestReply<CheckpointAttestation>> Lock(CheckpointProposal proposal, ImmutableArray<Hash256> blobs) =>
-        VoteToLock(proposal, new LockedBlobs(blobs));
+        _voter?.LockAsync(proposal.Header, blobs.IsEmpty ? null : new LockedBlobs(blobs)).Map(ToReply)
+        ?? Task.FromResult(new AttestReply<CheckpointAttestation>(null, MemberOutcome.NoSuchPosition));
 
     public Task<SignReply> Attest(FlashblockToAttest flashblock) =>
         _member?.Attest(flashblock.ToPrefix())
@@ -319,10 +317,6 @@ internal sealed partial class ValidatorGrain(
             Task.FromResult(IsNear(slot) && chunk < (uint)rollup.Timetable.Consensus.Timing.MaxChunksPerSlot
         ? new AttestReply<T>(null, MemberOutcome.CommitteeUnknown, MayRetry: true)
         : new AttestReply<T>(null, MemberOutcome.NoSuchPosition));
-
-    private Task<AttestReply<CheckpointAttestation>> VoteToLock(CheckpointProposal closed, LockedBlobs? blobs) =>
-        _voter?.LockAsync(closed.Header, blobs).Map(ToReply)
-        ?? Task.FromResult(new AttestReply<CheckpointAttestation>(null, MemberOutcome.NoSuchPosition));
 
     private bool IsNear(ulong slot) => rollup.IsNear(slot, time.GetUtcNow());
 

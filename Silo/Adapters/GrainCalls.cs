@@ -1,9 +1,7 @@
-using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
-using Cloud.Protocol.Voting;
 
 namespace Cloud.Silo.Adapters;
 
@@ -17,13 +15,6 @@ internal static class GrainCalls
     /// <summary>What a call meets when a silo stops or cannot be reached. Its caller repeats it.</summary>
     internal static bool IsRoutine(Exception exception) =>
         exception is OperationCanceledException or ObjectDisposedException or TimeoutException or OrleansException;
-
-    /// <summary>Decodes the messages of the agreement that a grain has sent.</summary>
-    internal static ImmutableArray<object> ToMessages(ImmutableArray<byte[]> encoded) =>
-    [
-        .. encoded.Select(static one => VotingMessages.Decode(one)
-            ?? throw new InvalidDataException("A grain has sent what is no message of the agreement.")),
-    ];
 
     internal static Delivery ToDelivery(MessageReply reply) => new(
         reply.IsHere,
@@ -44,7 +35,7 @@ internal static class GrainCalls
         FeedTopic.ListedFlashblocks => FeedStreams.ListedFlashblocks,
         FeedTopic.Batches => FeedStreams.Batches,
         FeedTopic.Chunks => FeedStreams.Chunks,
-        FeedTopic.Votes => FeedStreams.Votes,
+        FeedTopic.Skips => FeedStreams.Skips,
         FeedTopic.Peers => FeedStreams.Peers,
         FeedTopic.Standby => FeedStreams.Standby,
         _ => throw new ArgumentOutOfRangeException(nameof(topic)),

@@ -6,7 +6,6 @@ using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Slots;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Voting;
 
 namespace Cloud.Silo.Adapters;
 
@@ -22,12 +21,12 @@ internal sealed class GrainSlotTallies(RollupGrains grains, RollupSettings rollu
     public Task<SlotSnapshot?> View(ulong slot) => grains.Slot(slot).View().Map(ToSnapshot);
 
     // A call without messages still names the closed checkpoint.
-    public Task<IReadOnlyList<object>> Count(ulong slot, ImmutableArray<object> messages, CheckpointHeader? closed) =>
+    public Task<IReadOnlyList<VotingMessage>> Count(
+        ulong slot, ImmutableArray<VotingMessage> messages, CheckpointHeader? closed) =>
         Task.WhenAll(messages.Chunk(FeedLimits.MaxAttestations).DefaultIfEmpty([]).Select(
             some => grains.Slot(slot).Count(
-                [.. some.Select(VotingMessages.Encode)],
-                closed is null ? null : new CheckpointProposal(rollup.Context, closed, default))))
-        .Map(static IReadOnlyList<object> (answers) => [.. answers.SelectMany(known => GrainCalls.ToMessages(known))]);
+                [.. some], closed is null ? null : new CheckpointProposal(rollup.Context, closed, default))))
+        .Map(static IReadOnlyList<VotingMessage> (answers) => [.. answers.SelectMany(static known => known)]);
 
     public Task<CheckpointCertificate?> Keep(ulong slot, CheckpointCertificate certificate) =>
         grains.Slot(slot).Keep(certificate);
@@ -48,7 +47,7 @@ internal sealed class GrainSlotTallies(RollupGrains grains, RollupSettings rollu
     private SlotSnapshot? ToSnapshot(SlotView? view) => view is null ? null : new(
         [.. view.Chunks.Select(GrainCalls.ToAnnouncement)],
         view.Certificates,
-        GrainCalls.ToMessages(view.Votes),
+        view.Votes,
         view.Certificate,
         view.Lock,
         [.. view.Silos.Select(peer => (peer.Name, (IPeer)new GrainPeer(peer.Feed, silo.Name)))]);

@@ -20,17 +20,13 @@ internal sealed class GrainValidator(Address address, SigningContext context, IV
         grain.Attest(new ChunkToAttest(proposal, blockHash, verdict)).Map(ToAnswer);
 
     public Task<VoteAnswer> Vote(ImmutableArray<Hash256> valid) => grain.Vote(valid)
-        .Map(static reply =>
-            new VoteAnswer(GrainCalls.ToMessages(reply.Messages), reply.IsComplete, reply.CommittedSlot));
+        .Map(static reply => new VoteAnswer(reply.Messages, reply.IsComplete, reply.CommittedSlot));
 
     public Task<byte[]> Attest(FlashblockPrefix prefix) =>
         grain.Attest(ToRequest(prefix)).Map(static reply => reply.Signature);
 
-    public Task<MemberAnswer<CheckpointAttestation>> Lock(CheckpointHeader closed, LockedBlobs? blobs)
-    {
-        CheckpointProposal unsigned = new(context, closed, default);
-        return (blobs is null ? grain.Lock(unsigned) : grain.Lock(unsigned, blobs.VersionedHashes)).Map(ToAnswer);
-    }
+    public Task<MemberAnswer<CheckpointAttestation>> Lock(CheckpointHeader closed, LockedBlobs? blobs) =>
+        grain.Lock(new CheckpointProposal(context, closed, default), blobs?.VersionedHashes ?? []).Map(ToAnswer);
 
     public Task Bundle(ImmutableArray<byte[]> transactions) => grain.Bundle(transactions);
 

@@ -22,10 +22,16 @@ internal sealed class SiloFeed(FeedReceiver receiver, IMembership silos, LocalRe
         FeedStreams.ListedFlashblocks when receiver.HasBatches => receiver.TakeListed(item.Messages),
         FeedStreams.Batches when receiver.HasBatches => receiver.TakeBatch(item.Messages),
         FeedStreams.Peers when peers is not null => peers.ReceiveFromSilosAsync(item.Messages),
-        FeedStreams.Votes => receiver.TakeVotes(item.Messages),
+        FeedStreams.Skips => receiver.TakeSkips(item.Messages),
         FeedStreams.Standby => NoteStandby(item),
         _ => Task.CompletedTask,
     };
+
+    public Task Take(ImmutableArray<VotingMessage> news)
+    {
+        receiver.Take(news);
+        return Task.CompletedTask;
+    }
 
     public Task Announce(ChunkNotice notice)
     {
@@ -42,21 +48,6 @@ internal sealed class SiloFeed(FeedReceiver receiver, IMembership silos, LocalRe
     public Task Certified(FlashblockCertificate certificate)
     {
         receiver.Certified(certificate);
-        return Task.CompletedTask;
-    }
-
-    // No checkpoint is proposed any more. It follows from its slot's final chunks.
-    public Task Proposed(CheckpointProposal proposal) => Task.CompletedTask;
-
-    public Task Certified(CheckpointCertificate certificate)
-    {
-        receiver.Take([certificate]);
-        return Task.CompletedTask;
-    }
-
-    public Task Locked(LockCertificate certificate)
-    {
-        receiver.Take([certificate]);
         return Task.CompletedTask;
     }
 

@@ -42,7 +42,7 @@ internal sealed class FeedSender(
         }
 
         // The stream also reaches a silo that no tally has named yet.
-        if (topic is FeedTopic.Chunks or FeedTopic.Votes)
+        if (topic is FeedTopic.Chunks or FeedTopic.Skips)
         {
             FeedItem item = new(siloName, sequence, messages);
             StreamOf(GrainCalls.NameOf(topic)).OnNextAsync(item).Forget(duties);
@@ -55,7 +55,7 @@ internal sealed class FeedSender(
         (string Stream, Func<ImmutableArray<byte[]>, Task> Take)[] all =
         [
             (FeedStreams.Chunks, inbox.TakeChunks),
-            (FeedStreams.Votes, inbox.TakeVotes),
+            (FeedStreams.Skips, inbox.TakeSkips),
         ];
         foreach ((string stream, Func<ImmutableArray<byte[]>, Task> take) in all)
         {

@@ -19,7 +19,7 @@ internal sealed class PeerTarget : Target
         Batch batch = batches.Make();
         CheckpointHeader head = new(4, any.Hash(), 44, 1, default, default, default, default, default, 1, default, 0);
         Proposal proposal = Proposal.Of(new ViewId(4, 0), new ViewId(3, 2), [head], isLast: false);
-        object[] messages =
+        IMessage[] messages =
         [
             any.Flashblock(), any.ChunkProposal(), any.ChunkAttestation(), any.CheckpointAttestation(),
             any.ChunkCertificate(), any.CheckpointCertificate(), any.LockCertificate(), any.Evidence(),

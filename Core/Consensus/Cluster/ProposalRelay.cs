@@ -50,7 +50,7 @@ internal sealed class ProposalRelay(
         streams.Publish(FeedTopic.Chunks, proposal.WithoutBodies().Encode());
 
     internal void Send(ImmutableArray<Skip> skips) =>
-        streams.Publish(FeedTopic.Votes, [.. skips.Select(static skip => skip.Encode())]);
+        streams.Publish(FeedTopic.Skips, [.. skips.Select(static skip => skip.Encode())]);
 
     /// <summary>
     /// Silos with members were asked to sign, and have fetched the batch. If it is still not built, its signers may

@@ -49,12 +49,12 @@ internal sealed partial class FeedReceiver(
         turns.StartInTurn(DutyKind.Import, certificate.Slot, () => certificates.Take(certificate));
 
     /// <summary>Takes messages of the agreement. A certificate of votes must come from its tally.</summary>
-    internal void Take(ImmutableArray<object> messages) =>
+    internal void Take(ImmutableArray<VotingMessage> messages) =>
         turns.StartInTurn(DutyKind.Import, null, () => votes.TakeAsync(messages));
 
-    internal Task TakeVotes(ImmutableArray<byte[]> messages)
+    internal Task TakeSkips(ImmutableArray<byte[]> messages)
     {
-        Take([.. messages.Select(static encoded => VotingMessages.Decode(encoded)).OfType<object>()]);
+        Take([.. messages.Select(Read<Skip>).OfType<Skip>()]);
         return Task.CompletedTask;
     }
 

@@ -46,7 +46,7 @@ internal sealed class SlotCatchUp(
             await certificates.Take(certificate);
         }
 
-        await votes.TakeAsync(view.Votes.Concat(new object?[] { view.Certificate, view.Lock }.OfType<object>()));
+        await votes.TakeAsync(view.Votes.Concat(view.OfCheckpoint));
         await RepeatCertificatesAsync(slot, view);
         await adoptions.RepeatAsync(slot, view.Chunks);
         return isWhole;
@@ -55,7 +55,7 @@ internal sealed class SlotCatchUp(
     /// <summary>Rule 8: a tally lacks what its second activation has certified, and other silos ask only it.</summary>
     private Task RepeatCertificatesAsync(ulong slot, SlotSnapshot tally)
     {
-        ImmutableArray<object> lacking =
+        ImmutableArray<VotingMessage> lacking =
         [
             .. replica.Node.View.Views.All.Where(known => known.View.Slot == slot
                 && !tally.Votes.OfType<ViewCertificate>().Any(its => its.Implies(known))),

@@ -24,7 +24,7 @@ internal sealed class SiloDuties(
 
     public Task TakeChunks(ImmutableArray<byte[]> messages) => receiver.TakeChunks(messages);
 
-    public Task TakeVotes(ImmutableArray<byte[]> messages) => receiver.TakeVotes(messages);
+    public Task TakeSkips(ImmutableArray<byte[]> messages) => receiver.TakeSkips(messages);
 
     public void OnPeerLost() => heartbeat.Hurry();
 

@@ -12,7 +12,7 @@ internal enum FeedTopic
     /// <summary>The certificate of a batch, and after it the batch for a silo that may lack it.</summary>
     Batches,
     Chunks,
-    Votes,
+    Skips,
 
     /// <summary>Frames of the protocol between installations, for a cluster whose silos share their links.</summary>
     Peers,

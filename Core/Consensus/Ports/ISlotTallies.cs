@@ -17,7 +17,8 @@ internal interface ISlotTallies
     /// <param name="messages">Any of the agreement's messages but skips.</param>
     /// <param name="closed">The slot's final checkpoint; null if this node knows none.</param>
     /// <returns>What the tally has for the same views and checkpoint. It has stored the votes' certificates.</returns>
-    Task<IReadOnlyList<object>> Count(ulong slot, ImmutableArray<object> messages, CheckpointHeader? closed = null);
+    Task<IReadOnlyList<VotingMessage>> Count(
+        ulong slot, ImmutableArray<VotingMessage> messages, CheckpointHeader? closed = null);
 
     /// <summary>
     /// Stores a sign-off's certificate unless there is one. Returns the stored one, or null on failure.

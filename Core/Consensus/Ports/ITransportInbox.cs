@@ -8,8 +8,8 @@ internal interface ITransportInbox
     /// <summary>Encoded chunk proposals arrived. The duties validate them.</summary>
     Task TakeChunks(ImmutableArray<byte[]> messages);
 
-    /// <summary>Encoded messages of the agreement arrived. The duties validate them.</summary>
-    Task TakeVotes(ImmutableArray<byte[]> messages);
+    /// <summary>Encoded skips arrived. The duties validate them.</summary>
+    Task TakeSkips(ImmutableArray<byte[]> messages);
 
     /// <summary>Another process is dead: its validators have to wake elsewhere now.</summary>
     void OnPeerLost();

@@ -8,7 +8,12 @@ namespace Cloud.Consensus.Ports;
 internal sealed record SlotSnapshot(
     ImmutableArray<ChunkAnnouncement> Chunks,
     ImmutableArray<ChunkCertificate> Certificates,
-    ImmutableArray<object> Votes,
+    ImmutableArray<VotingMessage> Votes,
     CheckpointCertificate? Certificate,
     LockCertificate? Lock,
-    ImmutableArray<(string Name, IPeer Feed)> Silos);
+    ImmutableArray<(string Name, IPeer Feed)> Silos)
+{
+    /// <summary>The sign-offs' certificate and the lock, as far as the tally has them.</summary>
+    internal IEnumerable<VotingMessage> OfCheckpoint =>
+        new VotingMessage?[] { Certificate, Lock }.OfType<VotingMessage>();
+}

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Messages;
 
 namespace Cloud.Consensus.Ports;
 
@@ -6,4 +7,4 @@ namespace Cloud.Consensus.Ports;
 /// <param name="Messages">Its votes, commits, skips and sign-offs that still count.</param>
 /// <param name="IsComplete">False if its store or its signer has failed, so that asking again can help.</param>
 /// <param name="CommittedSlot">The slot of its newest commit, whose tally has the certificate; null for none.</param>
-internal sealed record VoteAnswer(ImmutableArray<object> Messages, bool IsComplete, ulong? CommittedSlot);
+internal sealed record VoteAnswer(ImmutableArray<VotingMessage> Messages, bool IsComplete, ulong? CommittedSlot);

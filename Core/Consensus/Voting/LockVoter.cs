@@ -97,8 +97,8 @@ internal sealed class LockVoter(
                 await round.Votes.AskAsync(validator => requests.Ask(validator.Lock(header, round.Blobs))!);
             }
         }));
-        ImmutableArray<object> votes = [.. locking.Rounds.SelectMany(static round => round.Votes.Given)];
-        foreach (object known in await requests.Ask(slotTallies.Count(header.Slot, votes, header)) ?? [])
+        ImmutableArray<VotingMessage> votes = [.. locking.Rounds.SelectMany(static round => round.Votes.Given)];
+        foreach (VotingMessage known in await requests.Ask(slotTallies.Count(header.Slot, votes, header)) ?? [])
         {
             await (known is LockCertificate held ? intake.Take(held)
                 : known is CheckpointAttestation vote ? Take(vote)

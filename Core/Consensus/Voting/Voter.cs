@@ -34,7 +34,7 @@ internal sealed class Voter(Address self, ISigningLedger ledger, AgreementPulse 
         Dictionary<Hash256, Signature> signed = [];
         bool isComplete = true;
         SigningContext context = rollup.Context;
-        object?[] messages = await Task.WhenAll(
+        VotingMessage?[] messages = await Task.WhenAll(
         [
             SignBallot(decided.Vote, decided.Store.Voted, isCommit: false),
             SignBallot(decided.Commit, decided.Store.Committed, isCommit: true),
@@ -43,24 +43,24 @@ internal sealed class Voter(Address self, ISigningLedger ledger, AgreementPulse 
             .. decided.SignOffs.Select(SignOff),
         ]);
         _signed = signed;
-        return new VoteAnswer([.. messages.OfType<object>()], isComplete, decided.Store.Committed?.Duty.Slot);
+        return new([.. messages.OfType<VotingMessage>()], isComplete, decided.Store.Committed?.Duty.Slot);
 
-        Task<object?> SignBallot(Proposal? proposal, Statement? stored, bool isCommit) =>
+        Task<VotingMessage?> SignBallot(Proposal? proposal, Statement? stored, bool isCommit) =>
             proposal is not null && stored is { } statement
                 ? Sign(
                     rollup.Domains.MessageOf(statement),
                     message => ledger.SignDecidedAsync(statement.Duty, message),
                     signature => new Ballot(context, isCommit, proposal, signature))
-                : Task.FromResult<object?>(null);
+                : Task.FromResult<VotingMessage?>(null);
 
-        Task<object?> SignSkip(SkipRange? skipped) => skipped is { } range
+        Task<VotingMessage?> SignSkip(SkipRange? skipped) => skipped is { } range
             ? Sign(
                 range.MessageOf(context),
                 message => ledger.SignDecidedAsync(range.Duty, message),
                 signature => new Skip(context, range, signature))
-            : Task.FromResult<object?>(null);
+            : Task.FromResult<VotingMessage?>(null);
 
-        Task<object?> SignOff(CheckpointHeader header)
+        Task<VotingMessage?> SignOff(CheckpointHeader header)
         {
             Statement statement = new(Duty.CheckpointAttestation(header.Slot, AttestationKind.Executed), header.Hash);
             return Sign(
@@ -70,8 +70,8 @@ internal sealed class Voter(Address self, ISigningLedger ledger, AgreementPulse 
                     context, header.Slot, AttestationKind.Executed, header.Hash, signature, default));
         }
 
-        async Task<object?> Sign(
-            TypedMessage message, Func<TypedMessage, Task<LedgerOutcome>> sign, Func<Signature, object> make)
+        async Task<VotingMessage?> Sign(
+            TypedMessage message, Func<TypedMessage, Task<LedgerOutcome>> sign, Func<Signature, VotingMessage> make)
         {
             LedgerOutcome outcome = _signed.TryGetValue(message.Digest, out Signature known)
                 ? new LedgerOutcome.Signed(known)

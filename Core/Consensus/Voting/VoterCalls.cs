@@ -22,7 +22,7 @@ internal sealed class VoterCalls(
     IsolatedVerdicts? isolated = null)
 {
     private readonly Dictionary<Address, Calls> _voters = [];
-    private readonly List<object> _outbox = [];
+    private readonly List<VotingMessage> _outbox = [];
     private readonly RepeatedStep _sending = new(scope.Runner, DutyKind.Attest);
     private (Situation Now, ImmutableHashSet<Hash256> Valid)? _newest;
 
@@ -55,7 +55,7 @@ internal sealed class VoterCalls(
     }
 
     // The rules themselves leave out a vote, a commit or a skip that is no longer needed.
-    private bool LacksCertificate(object message) => message is not CheckpointAttestation signOff
+    private bool LacksCertificate(VotingMessage message) => message is not CheckpointAttestation signOff
         || (!certificates.Has(signOff.CheckpointHash)
             && _newest!.Value.Now.Chain.Closed.Any(closed => closed.Header.Slot == signOff.Slot && !closed.IsLocked));
 
@@ -65,18 +65,18 @@ internal sealed class VoterCalls(
         ImmutableArray<Hash256> own = isolated is null
             ? [.. valid]
             : await isolated.CheckAsync(validator, now, valid);
-        ImmutableArray<object> before = voter.Answer?.Messages ?? [];
+        ImmutableArray<VotingMessage> before = voter.Answer?.Messages ?? [];
         voter.Answer = await requests.Ask(validator.Vote(own));
         Send(voter.Answer?.Messages.Where(message => !before.Any(sent => IsSame(sent, message))) ?? []);
         voter.Answer = own.Length < valid.Count && voter.Answer is { } partial
             ? partial with { IsComplete = false }
             : voter.Answer;
 
-        static bool IsSame(object one, object other) =>
+        static bool IsSame(VotingMessage one, VotingMessage other) =>
             one is Ballot ballot ? other is Ballot same && same.Signature == ballot.Signature : one.Equals(other);
     }
 
-    private void Send(IEnumerable<object> messages)
+    private void Send(IEnumerable<VotingMessage> messages)
     {
         _outbox.AddRange(messages.Where(message => !_outbox.Contains(message)).ToArray());
         _sending.IsDue = _outbox.Count > 0;
@@ -86,7 +86,7 @@ internal sealed class VoterCalls(
     /// <summary>What the validators sign while one call to a tally runs goes in the next.</summary>
     private async Task SendAsync()
     {
-        object[] all = [.. _outbox];
+        VotingMessage[] all = [.. _outbox];
         _outbox.Clear();
         if (all.OfType<Skip>().ToImmutableArray() is { IsEmpty: false } skips)
         {
@@ -95,10 +95,10 @@ internal sealed class VoterCalls(
         }
 
         await Task.WhenAll(
-            all.Where(static message => message is not Skip).GroupBy(VotingMessages.SlotOf).Select(CountAsync));
+            all.Where(static one => one is not Skip).GroupBy(static one => one.CommitteeSlot).Select(CountAsync));
     }
 
-    private async Task CountAsync(IGrouping<ulong, object> ofSlot)
+    private async Task CountAsync(IGrouping<ulong, VotingMessage> ofSlot)
     {
         CheckpointHeader? closed = _newest!.Value.Now.Chain.Closed
             .FirstOrDefault(one => one.Header.Slot == ofSlot.Key)?.Header;

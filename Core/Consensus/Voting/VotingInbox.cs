@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Attesting;
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
@@ -11,7 +10,6 @@ using Cloud.Protocol.Validation;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
-using Cloud.Replica.Work;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Voting;
@@ -23,7 +21,6 @@ internal sealed partial class VotingInbox(
     LockVoter lockVoter,
     LockIntake locks,
     AgreementPulse pulse,
-    IWorkRunner work,
     RollupSettings rollup,
     ILocal<IVotingReplica> replica,
     PromptCommittees committees,
@@ -45,9 +42,9 @@ internal sealed partial class VotingInbox(
     /// <summary>The proposers' votes that can still get a certificate, oldest first; two at most in a view.</summary>
     internal ImmutableArray<Proposal> Offers { get; private set; } = [];
 
-    internal async Task TakeAsync(IEnumerable<object> messages)
+    internal async Task TakeAsync(IEnumerable<VotingMessage> messages)
     {
-        foreach (object message in messages.Where(one => rollup.IsNear(VotingMessages.SlotOf(one), scope.Now)))
+        foreach (VotingMessage message in messages.Where(one => rollup.IsNear(one.CommitteeSlot, scope.Now)))
         {
             await (message switch
             {
@@ -57,7 +54,6 @@ internal sealed partial class VotingInbox(
                 CheckpointAttestation named => lockVoter.Take(named),
                 CheckpointCertificate certificate => certificates.Take(certificate),
                 LockCertificate held => locks.Take(held),
-                _ => throw new InvalidOperationException("A message of an unknown kind."),
             });
         }
     }
@@ -108,15 +104,17 @@ internal sealed partial class VotingInbox(
                 return;
             }
 
-            if (await work.Run(() => certificate.Check(rollup.Domains, committee)) is var check
-                and not CertificateCheck.Valid)
+            // The tally may count for another draw of the committee.
+            if (certificate.Check(rollup.Domains, committee) is var check and not CertificateCheck.Valid)
             {
                 LogRefused(scope.Logger, certificate.View.Slot, check.ToString());
                 return;
             }
 
-            await replica.Node.AgreedAsync(certificate);
+            // The next step's question queues behind the certificate, so the replica answers both in one visit.
+            Task agreed = replica.Node.AgreedAsync(certificate);
             pulse.Wake();
+            await agreed;
             await _watch.TakeAsync(certificate, committee);
         }
         finally

@@ -1,5 +1,6 @@
 using Cloud.Ethereum.Crypto;
 using Cloud.Ethereum.Rlp;
+using Cloud.Protocol.Messages;
 
 namespace Cloud.Network.Gossiping;
 
@@ -8,7 +9,7 @@ namespace Cloud.Network.Gossiping;
 /// <param name="Hash">The hash of its batch or list.</param>
 /// <param name="Signed">The member's signature for the certificate.</param>
 /// <param name="Share">Its BLS share, or empty. A relay that spoils it only makes the certificate longer.</param>
-internal sealed record BatchReceipt(GossipKey Offer, Hash256 Hash, byte[] Signed, byte[] Share)
+internal sealed record BatchReceipt(GossipKey Offer, Hash256 Hash, byte[] Signed, byte[] Share) : IMessage
 {
     /// <summary>Null if the bytes are none.</summary>
     internal static BatchReceipt? Decode(ReadOnlySpan<byte> encoded)
@@ -27,7 +28,7 @@ internal sealed record BatchReceipt(GossipKey Offer, Hash256 Hash, byte[] Signed
                 : null;
     }
 
-    internal byte[] Encode()
+    public byte[] Encode()
     {
         using RlpWriter writer = RlpWriter.Rent();
         writer.Write(Offer.Slot);

@@ -1,10 +1,11 @@
 using Cloud.Ethereum.Crypto;
 using Cloud.Ethereum.Rlp;
+using Cloud.Protocol.Messages;
 
 namespace Cloud.Network.Gossiping;
 
 /// <summary>A member's attestation of a chunk up to a flashblock. The producer is the slot's proposer.</summary>
-internal sealed record FlashblockVote(ulong Slot, uint Chunk, uint Index, Hash256 BlockHash, byte[] Signed)
+internal sealed record FlashblockVote(ulong Slot, uint Chunk, uint Index, Hash256 BlockHash, byte[] Signed) : IMessage
 {
     /// <summary>Null if the bytes are none.</summary>
     internal static FlashblockVote? Decode(ReadOnlySpan<byte> encoded)
@@ -17,7 +18,7 @@ internal sealed record FlashblockVote(ulong Slot, uint Chunk, uint Index, Hash25
                 : null;
     }
 
-    internal byte[] Encode()
+    public byte[] Encode()
     {
         using RlpWriter writer = RlpWriter.Rent();
         writer.Write(Slot);

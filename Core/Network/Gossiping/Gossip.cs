@@ -36,7 +36,7 @@ internal sealed class Gossip(
     /// <summary>Sends a proposal or certificate that this node has verified, unless the pool has it.</summary>
     /// <param name="message">The message.</param>
     /// <param name="isUrgent">False if each peer is likely to have it: those that do not will ask.</param>
-    internal void Publish(object message, bool isUrgent = true)
+    internal void Publish(IMessage message, bool isUrgent = true)
     {
         GossipItem item = GossipItem.Of(message);
         if (!rules.IsCurrent(item.Key) || !pool.Wants(item))
@@ -54,20 +54,15 @@ internal sealed class Gossip(
     /// <summary>Offers what a slot's tally has, for a peer that has missed some of the votes.</summary>
     internal void PublishTally(SlotSnapshot tally)
     {
-        foreach (ChunkCertificate certificate in tally.Certificates)
+        foreach (IMessage certificate in tally.Certificates.Concat<IMessage>(tally.OfCheckpoint))
         {
             Publish(certificate, isUrgent: false);
-        }
-
-        foreach (object message in new object?[] { tally.Certificate, tally.Lock }.OfType<object>())
-        {
-            Publish(message, isUrgent: false);
         }
     }
 
     /// <summary>Sends messages whose position names their signer, in one frame.</summary>
     /// <returns>Whether one of them was new.</returns>
-    internal async Task<bool> PublishAsync(IEnumerable<object> messages)
+    internal async Task<bool> PublishAsync(IEnumerable<IMessage> messages)
     {
         List<(GossipKey, byte[])> fresh = [];
         foreach (GossipItem item in messages.Select(GossipItem.Of))
@@ -156,5 +151,6 @@ internal sealed class Gossip(
     /// <summary>A flashblock precedes its votes on every link. Votes for others would crowd the tally.</summary>
     private bool IsWanted(GossipItem item) => rules.IsCurrent(item.Key) && pool.Wants(item)
         && (item.Key.Topic != GossipTopic.FlashblockVote
-            || pool.At<Hash256>(item.Key with { Topic = GossipTopic.Flashblock }).Contains(item.Subject));
+            || pool.At<StrippedFlashblock>(item.Key with { Topic = GossipTopic.Flashblock })
+                .Any(shown => shown.BlockHash == item.Subject));
 }

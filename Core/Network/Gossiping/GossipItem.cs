@@ -11,9 +11,9 @@ namespace Cloud.Network.Gossiping;
 /// <param name="Key">Its position. The signer is filled in when it is verified.</param>
 /// <param name="Subject">What tells it from others at that position.</param>
 /// <param name="Message">The message.</param>
-internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message)
+internal sealed record GossipItem(GossipKey Key, Hash256 Subject, IMessage Message)
 {
-    internal static GossipItem Of(object message)
+    internal static GossipItem Of(IMessage message)
     {
         (GossipKey key, Hash256 subject) = message switch
         {
@@ -57,7 +57,7 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
         }
 
         ReadOnlySpan<byte> encoded = wire[1..];
-        object? message = (GossipTopic)wire[0] switch
+        IMessage? message = (GossipTopic)wire[0] switch
         {
             GossipTopic.Flashblock => Read<Flashblock>(encoded),
             GossipTopic.Chunk => ChunkProposal.DecodeStored(encoded),
@@ -87,33 +87,12 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
     internal static T? Read<T>(ReadOnlySpan<byte> encoded)
         where T : class, IMessage<T> => (T.Decode(encoded) as Decoded<T>.Ok)?.Value;
 
-    internal byte[] Encode()
-    {
-        byte[] encoded = Message switch
-        {
-            Flashblock it => it.Encode(),
-            ChunkProposal it => it.Encode(),
-            Ballot or ViewCertificate or Skip => VotingMessages.Encode(Message),
-            FlashblockVote it => it.Encode(),
-            ChunkAttestation it => it.Encode(),
-            CheckpointAttestation it => it.Encode(),
-            ChunkCertificate it => it.Encode(),
-            CheckpointCertificate it => it.Encode(),
-            LockCertificate it => it.Encode(),
-            Evidence it => it.Encode(),
-            CertifiedBatch it => it.Encode(),
-            BatchOffer it => it.Encode(),
-            BatchReceipt it => it.Encode(),
-            PeerNote it => it.Encode(),
-            _ => throw new InvalidOperationException("Only the identity of this message was kept."),
-        };
-        return [(byte)Key.Topic, .. encoded];
-    }
+    internal byte[] Encode() => [(byte)Key.Topic, .. Message.Encode()];
 
     /// <summary>What the pool keeps: no transactions, and of a flashblock only its block hash.</summary>
     internal GossipItem Stripped() => Message switch
     {
-        Flashblock it => this with { Message = it.Payload.Diff.BlockHash },
+        Flashblock it => this with { Message = new StrippedFlashblock(it.Payload.Diff.BlockHash) },
         ChunkProposal it => this with { Message = it.WithoutBodies() },
         CertifiedBatch it => this with { Message = it.Certificate },
         BatchOffer it => this with { Message = it.Proposal },
@@ -150,4 +129,10 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
     private static Hash256 SubjectOf(CheckpointAttestation vote) => vote.Data is { } data
         ? Keccak256.Hash((byte[])[.. vote.CheckpointHash.ToArray(), .. data.Blobs.Hash.ToArray()])
         : vote.CheckpointHash;
+}
+
+/// <summary>What the pool keeps of a flashblock, so that it can tell which votes are for it.</summary>
+internal sealed record StrippedFlashblock(Hash256 BlockHash) : IMessage
+{
+    public byte[] Encode() => throw new InvalidOperationException("Only the identity of this flashblock was kept.");
 }

@@ -127,7 +127,7 @@ internal sealed class GossipRules(
         return item with { Key = item.Key with { Chunk = kind, Index = (uint)evidence.Position.Kind } };
     }
 
-    private Validity? Verify(object message, Committee committee)
+    private Validity? Verify(IMessage message, Committee committee)
     {
         SlotCommittee known = new SlotCommittee.Known(committee);
         MessageValidator validator = rollup.Validator;

@@ -69,7 +69,7 @@ internal sealed class GossipDelivery(
                 receiver.Certified(certificate);
                 break;
             case Skip or CheckpointCertificate or LockCertificate:
-                receiver.Take([item.Message]);
+                receiver.Take([(VotingMessage)item.Message]);
                 break;
             case CertifiedBatch { Certificate: var certificate, Batch: var batch }:
                 scope.Runner.Start(
@@ -89,7 +89,7 @@ internal sealed class GossipDelivery(
     private Task ToTallies(GossipItem[] items)
     {
         (_, ulong slot, uint chunk, uint index, _) = items[0].Key;
-        IEnumerable<object> messages = items.Select(static item => item.Message);
+        IEnumerable<IMessage> messages = items.Select(static item => item.Message);
         switch (items[0].Message)
         {
             case ChunkProposal proposal when IsTimely(slot):
@@ -104,8 +104,8 @@ internal sealed class GossipDelivery(
                     slot, chunk, index, block, [.. messages.Cast<FlashblockVote>().Select(static vote => vote.Signed)]);
             case ChunkAttestation:
                 return chunkTallies.Attest(slot, chunk, [.. messages.Cast<ChunkAttestation>()]);
-            case Ballot or ViewCertificate or CheckpointAttestation or CheckpointCertificate or LockCertificate:
-                return CountAsync(slot, [.. messages]);
+            case VotingMessage and not Skip:
+                return CountAsync(slot, [.. messages.Cast<VotingMessage>()]);
             case Evidence:
                 messages.Cast<Evidence>().ToList().ForEach(slasher.Report);
                 return Task.CompletedTask;
@@ -114,6 +114,6 @@ internal sealed class GossipDelivery(
         }
     }
 
-    private async Task CountAsync(ulong slot, ImmutableArray<object> messages) =>
+    private async Task CountAsync(ulong slot, ImmutableArray<VotingMessage> messages) =>
         receiver.Take([.. await slotTallies.Count(slot, messages)]);
 }

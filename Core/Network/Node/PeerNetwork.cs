@@ -14,6 +14,7 @@ using Cloud.Network.Links;
 using Cloud.Network.Ports;
 using Cloud.Network.Pulls;
 using Cloud.Protocol.Batches;
+using Cloud.Protocol.Messages;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Views;
 
@@ -223,7 +224,7 @@ internal sealed class PeerNetwork : IFrameHandler
             }
         }
 
-        foreach (object certificate in view.Locks.Concat<object>(view.Views.All))
+        foreach (VotingMessage certificate in view.Locks.Concat<VotingMessage>(view.Views.All))
         {
             Gossip.Publish(certificate, isUrgent: false);
         }

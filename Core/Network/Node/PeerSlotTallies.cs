@@ -23,7 +23,8 @@ internal sealed class PeerSlotTallies(
 
     public Task<SlotSnapshot?> View(ulong slot) => router.IsActive ? ViewAsync(slot) : inner.View(slot);
 
-    public Task<IReadOnlyList<object>> Count(ulong slot, ImmutableArray<object> messages, CheckpointHeader? closed) =>
+    public Task<IReadOnlyList<VotingMessage>> Count(
+        ulong slot, ImmutableArray<VotingMessage> messages, CheckpointHeader? closed) =>
         router.IsActive ? CountAsync(slot, messages, closed) : inner.Count(slot, messages, closed);
 
     public Task<CheckpointCertificate?> Keep(ulong slot, CheckpointCertificate certificate) =>
@@ -33,12 +34,12 @@ internal sealed class PeerSlotTallies(
 
     public Task Expire(ulong slot, uint chunks) => inner.Expire(slot, chunks);
 
-    private async Task<IReadOnlyList<object>> CountAsync(
-        ulong slot, ImmutableArray<object> own, CheckpointHeader? closed)
+    private async Task<IReadOnlyList<VotingMessage>> CountAsync(
+        ulong slot, ImmutableArray<VotingMessage> own, CheckpointHeader? closed)
     {
-        Task<IReadOnlyList<object>> counting = inner.Count(slot, own, closed);
+        Task<IReadOnlyList<VotingMessage>> counting = inner.Count(slot, own, closed);
         bool isNew = await gossip.PublishAsync(own);
-        IReadOnlyList<object> known = await counting;
+        IReadOnlyList<VotingMessage> known = await counting;
         if (isNew || own.IsEmpty)
         {
             return known;
@@ -46,12 +47,12 @@ internal sealed class PeerSlotTallies(
 
         // A tally keeps signatures in memory only, and peers send theirs once.
         HashSet<GossipKey> positions = [.. own.Select(static message => GossipItem.Of(message).Key)];
-        ImmutableArray<object> all =
+        ImmutableArray<VotingMessage> all =
         [
             .. positions.Select(static position => position.Topic).Distinct()
                 .SelectMany(topic => pool.Find(topic, slot))
                 .Where(item => positions.Contains(item.Key with { Signer = default }))
-                .Select(static item => item.Message),
+                .Select(static item => (VotingMessage)item.Message),
         ];
         return await inner.Count(slot, all, closed);
     }

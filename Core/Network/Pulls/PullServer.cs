@@ -51,8 +51,8 @@ internal sealed class PullServer(
         }
     }
 
-    private static IEnumerable<byte[]> Encode(IEnumerable<object?> messages) =>
-        messages.OfType<object>().Select(static message => GossipItem.Of(message).Encode());
+    private static IEnumerable<byte[]> Encode(IEnumerable<IMessage?> messages) =>
+        messages.OfType<IMessage>().Select(static message => GossipItem.Of(message).Encode());
 
     private static IEnumerable<ChunkProposal> Outlines(IEnumerable<ChunkProposal?> chunks) => chunks
         .OfType<ChunkProposal>().DistinctBy(static chunk => chunk.Header.Hash)

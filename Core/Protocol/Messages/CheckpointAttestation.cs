@@ -16,7 +16,7 @@ public sealed record CheckpointAttestation(
     AttestationKind Attestation,
     Hash256 CheckpointHash,
     Signature Signature,
-    Signature ProposalSignature) : IMessage<CheckpointAttestation>
+    Signature ProposalSignature) : VotingMessage, IMessage<CheckpointAttestation>
 {
     /// <inheritdoc/>
     public static MessageKind Kind => MessageKind.CheckpointAttestation;
@@ -33,11 +33,13 @@ public sealed record CheckpointAttestation(
     /// <summary>What the proposer signed.</summary>
     public Statement ProposalStatement => new(Duty.CheckpointProposal(Slot), CheckpointHash);
 
+    internal override ulong CommitteeSlot => Slot;
+
     /// <inheritdoc/>
     public static Decoded<CheckpointAttestation> Decode(ReadOnlySpan<byte> encoded) => FieldReader.Decode(encoded, MaxLength, Read);
 
     /// <inheritdoc/>
-    public byte[] Encode() => MessageWriting.ToArray(Write);
+    public override byte[] Encode() => MessageWriting.ToArray(Write);
 
     internal static CheckpointAttestation? Read(ref FieldReader outer)
     {

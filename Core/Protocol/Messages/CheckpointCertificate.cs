@@ -10,7 +10,8 @@ namespace Cloud.Protocol.Messages;
 /// <param name="CheckpointHash">The checkpoint, <see cref="CheckpointHeader.Hash"/>.</param>
 /// <param name="Signers">Who signed.</param>
 public sealed record CheckpointCertificate(
-    SigningContext Context, ulong Slot, AttestationKind Attestation, Hash256 CheckpointHash, SignerSet Signers) : IMessage<CheckpointCertificate>
+    SigningContext Context, ulong Slot, AttestationKind Attestation, Hash256 CheckpointHash, SignerSet Signers)
+    : VotingMessage, IMessage<CheckpointCertificate>
 {
     /// <inheritdoc/>
     public static MessageKind Kind => MessageKind.CheckpointCertificate;
@@ -24,11 +25,13 @@ public sealed record CheckpointCertificate(
     /// <summary>What the members signed.</summary>
     public Statement Statement => new(Duty.CheckpointAttestation(Slot, Attestation), CheckpointHash);
 
+    internal override ulong CommitteeSlot => Slot;
+
     /// <inheritdoc/>
     public static Decoded<CheckpointCertificate> Decode(ReadOnlySpan<byte> encoded) => FieldReader.Decode(encoded, MaxLength, Read);
 
     /// <inheritdoc/>
-    public byte[] Encode() => MessageWriting.ToArray(Write);
+    public override byte[] Encode() => MessageWriting.ToArray(Write);
 
     /// <summary>Checks the certificate against a committee.</summary>
     /// <param name="domains">The rollup.</param>

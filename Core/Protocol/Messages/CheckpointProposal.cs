@@ -35,9 +35,6 @@ public sealed record CheckpointProposal : IMessage<CheckpointProposal>
     /// <summary>The proposer's signature.</summary>
     public Signature Signature { get; }
 
-    /// <summary>Whether it has no signature, as a checkpoint that follows from final chunks has none.</summary>
-    public bool IsClosing => Signature == default;
-
     /// <summary>The slot's last chunk, or null where it was proposed on its own.</summary>
     public ChunkProposal? LastChunk { get; }
 

@@ -1,12 +1,19 @@
 namespace Cloud.Protocol.Messages;
 
+/// <summary>Anything that travels between processes in an encoding of its own.</summary>
+public interface IMessage
+{
+    /// <summary>The canonical encoding, in an array of its own.</summary>
+    byte[] Encode();
+}
+
 /// <summary>A message with one canonical encoding, which hashing, storage and streams share.</summary>
 /// <remarks>
 /// The encoding is canonical RLP: <c>[kind, version, [chainId, rollup], payload, ...]</c>. Whatever decodes encodes to the same bytes again, so equal messages have
 /// equal encodings, and nobody can change the encoding of a signed message without changing its payload hash or its signature.
 /// </remarks>
 /// <typeparam name="TSelf">The message.</typeparam>
-public interface IMessage<TSelf>
+public interface IMessage<TSelf> : IMessage
     where TSelf : IMessage<TSelf>
 {
     /// <summary>The kind of message.</summary>
@@ -22,8 +29,4 @@ public interface IMessage<TSelf>
     /// <param name="encoded">The encoding.</param>
     /// <returns>The message, or why it is refused.</returns>
     static abstract Decoded<TSelf> Decode(ReadOnlySpan<byte> encoded);
-
-    /// <summary>The canonical encoding.</summary>
-    /// <returns>An array of its own.</returns>
-    byte[] Encode();
 }

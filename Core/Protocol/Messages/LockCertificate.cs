@@ -8,7 +8,8 @@ namespace Cloud.Protocol.Messages;
 /// <param name="Context">The rollup.</param>
 /// <param name="Checkpoint">What is locked.</param>
 /// <param name="Signers">Who voted.</param>
-public sealed record LockCertificate(SigningContext Context, CheckpointHeader Checkpoint, SignerSet Signers) : IMessage<LockCertificate>
+public sealed record LockCertificate(SigningContext Context, CheckpointHeader Checkpoint, SignerSet Signers)
+    : VotingMessage, IMessage<LockCertificate>
 {
     /// <inheritdoc/>
     public static MessageKind Kind => MessageKind.LockCertificate;
@@ -22,11 +23,13 @@ public sealed record LockCertificate(SigningContext Context, CheckpointHeader Ch
     /// <summary>What the members signed.</summary>
     public Statement Statement => new(Duty.CheckpointAttestation(Checkpoint.Slot, AttestationKind.Locked), Checkpoint.Hash);
 
+    internal override ulong CommitteeSlot => Checkpoint.Slot;
+
     /// <inheritdoc/>
     public static Decoded<LockCertificate> Decode(ReadOnlySpan<byte> encoded) => FieldReader.Decode(encoded, MaxLength, Read);
 
     /// <inheritdoc/>
-    public byte[] Encode() => MessageWriting.ToArray(Write);
+    public override byte[] Encode() => MessageWriting.ToArray(Write);
 
     /// <summary>Checks the votes against a committee.</summary>
     /// <param name="domains">The rollup.</param>

@@ -26,6 +26,7 @@ internal sealed class SlotTally(
     private readonly SortedDictionary<uint, ViewCertificate> _views = [];
     private readonly List<Ballot> _offers = [];
     private readonly List<(int Member, CheckpointAttestation Vote)> _named = [];
+    private readonly HashSet<CheckpointAttestation> _namedVotes = [];
 
     internal Committee Committee => committee;
 
@@ -67,6 +68,9 @@ internal sealed class SlotTally(
             .OrderBy(named => (named.Member - first + size) % size)
             .Select(static named => named.Vote).FirstOrDefault();
     }
+
+    /// <summary>Whether a lock vote is counted with its blobs, so that a repetition needs no check.</summary>
+    internal bool Has(CheckpointAttestation vote) => _namedVotes.Contains(vote);
 
     /// <summary>Counts a vote or a commit.</summary>
     internal AttestationOutcome Add(Ballot ballot, Address signer, DateTimeOffset now)
@@ -171,10 +175,13 @@ internal sealed class SlotTally(
         {
             if (_named.Count(named => named.Member == member) == BlobsPerMember)
             {
-                _named.RemoveAt(_named.FindLastIndex(named => named.Member == member));
+                int newest = _named.FindLastIndex(named => named.Member == member);
+                _namedVotes.Remove(_named[newest].Vote);
+                _named.RemoveAt(newest);
             }
 
             _named.Add((member, vote));
+            _namedVotes.Add(vote);
         }
 
         KeyValuePair<int, Ethereum.Crypto.Signature>[] alike =

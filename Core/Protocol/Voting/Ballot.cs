@@ -7,7 +7,7 @@ namespace Cloud.Protocol.Voting;
 /// <summary>One member's vote or commit. The vote of the slot's proposer is also its proposal.</summary>
 /// <remarks>It carries the proposal, so no tally waits for another message before it can count this one.</remarks>
 internal sealed record Ballot(SigningContext Context, bool IsCommit, Proposal Proposal, Signature Signature)
-    : IMessage<Ballot>
+    : VotingMessage, IMessage<Ballot>
 {
     public static MessageKind Kind => MessageKind.Ballot;
 
@@ -15,9 +15,11 @@ internal sealed record Ballot(SigningContext Context, bool IsCommit, Proposal Pr
 
     internal AttestationKind Attestation => IsCommit ? AttestationKind.Commit : AttestationKind.Vote;
 
+    internal override ulong CommitteeSlot => Proposal.View.Slot;
+
     public static Decoded<Ballot> Decode(ReadOnlySpan<byte> encoded) => FieldReader.Decode(encoded, MaxLength, Read);
 
-    public byte[] Encode() => MessageWriting.ToArray(Write);
+    public override byte[] Encode() => MessageWriting.ToArray(Write);
 
     private static Ballot? Read(ref FieldReader outer)
     {

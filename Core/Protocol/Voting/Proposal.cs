@@ -44,7 +44,7 @@ internal sealed class Proposal
     internal ViewId Next => IsLast ? new ViewId(View.Slot + 1, 0) : View with { Index = View.Index + 1 };
 
     /// <summary>Whether its checkpoints fit its view and each other. No other one decodes.</summary>
-    private bool IsWellFormed => !(Previous >= View) && View.Slot < long.MaxValue
+    internal bool IsWellFormed => !(Previous >= View) && View.Slot < long.MaxValue
         && Checkpoints.Count(header => header.Slot != View.Slot) <= (View.Index == 0 ? MaxAdopted : 0)
         && Checkpoints.Zip(Checkpoints.Skip(1))
             .All(static pair => pair.Second.Parent == pair.First.Hash && pair.Second.Slot > pair.First.Slot)

@@ -5,15 +5,18 @@ using Cloud.Protocol.Messages;
 namespace Cloud.Protocol.Voting;
 
 /// <summary>One member's signed skip or stand-in. Ranges differ, so a quorum of them stays a set of messages.</summary>
-internal sealed record Skip(SigningContext Context, SkipRange Range, Signature Signature) : IMessage<Skip>
+internal sealed record Skip(SigningContext Context, SkipRange Range, Signature Signature)
+    : VotingMessage, IMessage<Skip>
 {
     public static MessageKind Kind => MessageKind.Skip;
 
     public static int MaxLength => MessageLimits.MaxAttestationLength;
 
+    internal override ulong CommitteeSlot => Range.To;
+
     public static Decoded<Skip> Decode(ReadOnlySpan<byte> encoded) => FieldReader.Decode(encoded, MaxLength, Read);
 
-    public byte[] Encode() => MessageWriting.ToArray(Write);
+    public override byte[] Encode() => MessageWriting.ToArray(Write);
 
     private static Skip? Read(ref FieldReader outer)
     {

@@ -9,7 +9,7 @@ namespace Cloud.Protocol.Voting;
 /// A member commits only what has its votes, so a certificate of commits also serves as one of votes.
 /// </remarks>
 internal sealed record ViewCertificate(SigningContext Context, bool IsCommit, Proposal Proposal, SignerSet Signers)
-    : IMessage<ViewCertificate>
+    : VotingMessage, IMessage<ViewCertificate>
 {
     public static MessageKind Kind => MessageKind.ViewCertificate;
 
@@ -17,10 +17,12 @@ internal sealed record ViewCertificate(SigningContext Context, bool IsCommit, Pr
 
     internal ViewId View => Proposal.View;
 
+    internal override ulong CommitteeSlot => View.Slot;
+
     public static Decoded<ViewCertificate> Decode(ReadOnlySpan<byte> encoded) =>
         FieldReader.Decode(encoded, MaxLength, Read);
 
-    public byte[] Encode() => MessageWriting.ToArray(Write);
+    public override byte[] Encode() => MessageWriting.ToArray(Write);
 
     /// <summary>Checks the signatures against the committee of its slot.</summary>
     internal CertificateCheck Check(SigningDomains domains, Committee committee)

@@ -6,7 +6,7 @@ using Cloud.Protocol.Validation;
 
 namespace Cloud.Protocol.Voting;
 
-/// <summary>Encodes, decodes and checks the messages of the agreement, which all take the same ways.</summary>
+/// <summary>Decodes and checks the messages of the agreement.</summary>
 /// <remarks>None of them expires, so only a message that is too early depends on the time.</remarks>
 internal static class VotingMessages
 {
@@ -16,31 +16,8 @@ internal static class VotingMessages
 
     private static readonly Validity.Rejected Malformed = new(RejectReason.Inconsistent, PeerPenalty.MidTolerance);
 
-    /// <summary>The slot whose committee signs a message.</summary>
-    internal static ulong SlotOf(object message) => message switch
-    {
-        Ballot ballot => ballot.Proposal.View.Slot,
-        ViewCertificate certificate => certificate.View.Slot,
-        Skip skip => skip.Range.To,
-        CheckpointAttestation attestation => attestation.Slot,
-        CheckpointCertificate certificate => certificate.Slot,
-        LockCertificate held => held.Checkpoint.Slot,
-        _ => throw Foreign(message),
-    };
-
-    internal static byte[] Encode(object message) => message switch
-    {
-        Ballot ballot => ballot.Encode(),
-        ViewCertificate certificate => certificate.Encode(),
-        Skip skip => skip.Encode(),
-        CheckpointAttestation attestation => attestation.Encode(),
-        CheckpointCertificate certificate => certificate.Encode(),
-        LockCertificate held => held.Encode(),
-        _ => throw Foreign(message),
-    };
-
     /// <summary>Null if the bytes are none of these messages.</summary>
-    internal static object? Decode(ReadOnlySpan<byte> encoded) =>
+    internal static VotingMessage? Decode(ReadOnlySpan<byte> encoded) =>
         !new RlpReader(encoded).TryReadList(out RlpReader fields) || !fields.TryReadUInt64(out ulong kind)
             ? null
             : kind switch
@@ -63,7 +40,7 @@ internal static class VotingMessages
 
         // A proposal without a chunk follows a slot's last chunk.
         uint most = (uint)timetable.Timing.MaxChunksPerSlot;
-        return ballot.Context != domains.Context || view.Index > most
+        return ballot.Context != domains.Context || view.Index > most || !ballot.Proposal.IsWellFormed
                 || ballot.Proposal.Checkpoints.Any(header => header.Chunks > most) ? Malformed
             : now + ConsensusTimetable.ClockTolerance < timetable.FrameStart(view.Slot) ? Early
             : domains.TryRecover(statement, ballot.Signature, out Address signer) && committee.IndexOf(signer) >= 0
@@ -94,7 +71,4 @@ internal static class VotingMessages
 
     private static T? Read<T>(ReadOnlySpan<byte> encoded)
         where T : class, IMessage<T> => (T.Decode(encoded) as Decoded<T>.Ok)?.Value;
-
-    private static ArgumentException Foreign(object message) =>
-        new($"A {message.GetType().Name} is no message of the agreement.", nameof(message));
 }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Tests.Support;
 using Cloud.Protocol.Messages;
@@ -19,17 +18,16 @@ public sealed class LockTallyTests(PipelineCluster cluster) : IClassFixture<Pipe
 
         // A vote that comes before the checkpoint counts with it; one that somebody forged, or sent twice, never does.
         CheckpointAttestation forged = Vote(1) with { Signature = rollup.Sign(rollup.Outsider, Vote(1).Statement) };
-        BatchReply early = await slot.Attest([Vote(0), forged, Vote(0)]);
-        Assert.Equal([MessageOutcome.Accepted, MessageOutcome.Rejected, MessageOutcome.Duplicate],
-            early.Replies.Select(reply => reply.Outcome));
+        await slot.Count([Vote(0), forged, Vote(0)], null);
         await slot.Count([], rollup.ProposeCheckpoint([rollup.Propose(0, isLast: true)]));
-        await slot.Attest([.. members.Select(member => rollup.Attest(member, header))]);
-        Assert.False((await slot.Attest([Vote(1)])).IsCertified);
-        Assert.Null(await slot.FindLock());
+        await slot.Count([.. members.Select(member => rollup.Attest(member, header))], null);
+        Assert.Empty((await slot.Count([Vote(1)], null)).OfType<LockCertificate>());
+        Assert.Null((await slot.View())!.Lock);
 
-        Assert.True((await slot.Attest([Vote(2)])).IsCertified);
-        Assert.Equal(new CertificateCheck.Valid(3), (await slot.FindLock())!.Check(rollup.Settings.Domains, rollup.Committee));
-        Assert.Equal(header, (await slot.FindLock())!.Checkpoint);
-        Assert.Equal(MessageOutcome.Late, (await slot.Attest([Vote(3)])).Replies.Single().Outcome);
+        LockCertificate held = Assert.Single((await slot.Count([Vote(2)], null)).OfType<LockCertificate>());
+        Assert.Equal(new CertificateCheck.Valid(3), held.Check(rollup.Settings.Domains, rollup.Committee));
+        Assert.Equal(header, held.Checkpoint);
+        await slot.Count([Vote(3)], null);
+        Assert.Equal(held, (await slot.View())!.Lock);
     }
 }

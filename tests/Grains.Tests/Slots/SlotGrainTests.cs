@@ -28,8 +28,9 @@ public sealed class SlotGrainTests(PipelineCluster cluster) : IClassFixture<Pipe
         await cluster.Grains.Chunk(TestRollup.Slot, 0).Attest([.. _rollup.Committee.Members.Select(member => _rollup.Attest(member, first.Header))]);
         await cluster.Grains.Chunk(TestRollup.Slot, 1).Propose(last);
         CheckpointProposal checkpoint = _rollup.ProposeCheckpoint([first, last]);
-        BatchReply reply = await Grain.Attest([.. _rollup.Committee.Members.Take(3).Select(member => _rollup.Attest(member, checkpoint.Header))]);
-        Assert.True(reply.IsCertified);
+        ImmutableArray<VotingMessage> signOffs =
+            [.. _rollup.Committee.Members.Take(3).Select(member => _rollup.Attest(member, checkpoint.Header))];
+        Assert.IsType<CheckpointCertificate>(Assert.Single(await Grain.Count(signOffs, null)));
         await ChunkGrainTests.Until(() => Task.FromResult(silo.Notes.Distinct().Count() >= 4));
         Assert.Equal(
             [nameof(CheckpointCertificate), "certified 0", "chunk 0", "chunk 1"],
@@ -39,7 +40,9 @@ public sealed class SlotGrainTests(PipelineCluster cluster) : IClassFixture<Pipe
         Assert.Equal(first.Header.Hash, view.Certificates.Single().ChunkHash);
         Assert.IsType<CertificateCheck.Valid>(view.Certificate!.Check(_rollup.Settings.Domains, _rollup.Committee));
         Assert.Equal([_rollup.Committee.Members[3]], view.Missing);
-        Assert.Equal(MessageOutcome.Late, (await Grain.Attest([_rollup.Attest(_rollup.Committee.Members[3], checkpoint.Header)])).Replies[0].Outcome);
+        Assert.Equal(
+            view.Certificate,
+            Assert.Single(await Grain.Count([_rollup.Attest(_rollup.Committee.Members[3], checkpoint.Header)], null)));
         GC.KeepAlive(silo);
     }
 
@@ -55,8 +58,8 @@ public sealed class SlotGrainTests(PipelineCluster cluster) : IClassFixture<Pipe
         Assert.Null(await grain.Enter("one", cluster.Client.CreateObjectReference<ISiloFeed>(silo)));
         Assert.Null(await grain.View());
         CheckpointHeader header = _rollup.ProposeCheckpoint([_rollup.Propose(0)]).Header;
-        BatchReply reply = await grain.Attest([_rollup.Attest(_rollup.Proposer, header)]);
-        Assert.Equal(MessageOutcome.NoSuchPosition, reply.Replies.Single().Outcome);
+        Assert.Empty(
+            await grain.Count([.. _rollup.Committee.Members.Select(one => _rollup.Attest(one, header))], null));
         GC.KeepAlive(silo);
     }
 
@@ -68,7 +71,7 @@ public sealed class SlotGrainTests(PipelineCluster cluster) : IClassFixture<Pipe
         await ChunkGrainTests.Until(async () => (await cluster.Grains.Slasher().Faults(member))
             .Any(static fault => fault.Offence == Offence.DuplicateChunkAttestation));
 
-        byte[] VoteOn(string head) =>
+        Ballot VoteOn(string head) =>
             _rollup.Vote(member, Proposal.Empty(new ViewId(TestRollup.Slot, 0), null, TestRollup.Digest(head)));
     }
 
@@ -119,20 +122,16 @@ public sealed class SlotGrainTests(PipelineCluster cluster) : IClassFixture<Pipe
     {
         public ConcurrentQueue<string> Notes { get; } = new();
 
-        public Task Take(string feed, FeedItem item) =>
-            Task.WhenAll(item.Messages.Select(encoded => Note(VotingMessages.Decode(encoded)!.GetType().Name)));
+        public Task Take(string feed, FeedItem item) => Note(feed);
+
+        public Task Take(ImmutableArray<VotingMessage> news) =>
+            Task.WhenAll(news.Select(one => Note(one.GetType().Name)));
 
         public Task Announce(ChunkNotice notice) => Note($"chunk {notice.Index}");
 
         public Task Certified(ChunkCertificate certificate) => Note($"certified {certificate.Index}");
 
         public Task Certified(FlashblockCertificate certificate) => Task.CompletedTask;
-
-        public Task Proposed(CheckpointProposal proposal) => Note("checkpoint");
-
-        public Task Certified(CheckpointCertificate certificate) => Note("checkpoint certified");
-
-        public Task Locked(LockCertificate certificate) => Note("checkpoint locked");
 
         public Task<ImmutableArray<byte[]>> PullBodies(ImmutableArray<Hash256> hashes) => Task.FromResult<ImmutableArray<byte[]>>([]);
 

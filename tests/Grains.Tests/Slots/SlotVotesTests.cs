@@ -33,8 +33,8 @@ public sealed class SlotVotesTests(SlotVotesTests.OldChain chain) : IClassFixtur
     {
         SlotGrainTests.Silo silo = new();
         await Grain.Enter("one", _cluster.Client.CreateObjectReference<ISiloFeed>(silo));
-        byte[] offer = _rollup.Vote(_rollup.Committee.ProposerAt(_slot), Empty);
-        Assert.Equal(offer, Assert.Single(await Grain.Count([offer], null)));
+        Ballot offer = _rollup.Vote(_rollup.Committee.ProposerAt(_slot), Empty);
+        Assert.Equal(offer.Encode(), Assert.Single(await Grain.Count([offer], null)).Encode());
         await ChunkGrainTests.Until(() => Task.FromResult(silo.Notes.Contains(nameof(Ballot))));
 
         TaskCompletionSource writing = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -44,7 +44,7 @@ public sealed class SlotVotesTests(SlotVotesTests.OldChain chain) : IClassFixtur
             writing.TrySetResult();
             return written.Task;
         };
-        Task<ImmutableArray<byte[]>> counting = Grain.Count(AllVote(Empty), null);
+        Task<ImmutableArray<VotingMessage>> counting = Grain.Count(AllVote(Empty), null);
         await ChunkGrainTests.Until(() => Task.FromResult(writing.Task.IsCompleted));
         ViewCertificate[] early = await ShownAsync();
         string[] told = [.. silo.Notes];
@@ -61,7 +61,7 @@ public sealed class SlotVotesTests(SlotVotesTests.OldChain chain) : IClassFixtur
     public async Task A_certificate_whose_write_has_failed_is_withheld_until_a_heartbeat_has_stored_it()
     {
         _cluster.BeforeWrite = static () => Task.FromException(new IOException("The store is away."));
-        ImmutableArray<byte[]> answer = await Grain.Count(AllVote(Empty), null);
+        ImmutableArray<VotingMessage> answer = await Grain.Count(AllVote(Empty), null);
         _cluster.BeforeWrite = static () => Task.CompletedTask;
 
         Assert.Empty(CertificatesIn(answer));
@@ -74,13 +74,13 @@ public sealed class SlotVotesTests(SlotVotesTests.OldChain chain) : IClassFixtur
     {
         CheckpointProposal closed =
             _rollup.ProposeCheckpoint([_rollup.Propose(0, slot: _slot, isLast: true)], holdsLast: true);
-        ImmutableArray<byte[]> votes =
+        ImmutableArray<VotingMessage> votes =
         [
             .. _rollup.Committee.Members.Select(
-                member => _rollup.Attest(member, closed.Header, AttestationKind.Locked).Encode()),
+                member => _rollup.Attest(member, closed.Header, AttestationKind.Locked)),
         ];
         _cluster.BeforeWrite = static () => Task.FromException(new IOException("The store is away."));
-        ImmutableArray<byte[]> answer = await Grain.Count(votes, closed);
+        ImmutableArray<VotingMessage> answer = await Grain.Count(votes, closed);
         SlotView? early = await Grain.View();
         _cluster.BeforeWrite = static () => Task.CompletedTask;
 
@@ -93,7 +93,7 @@ public sealed class SlotVotesTests(SlotVotesTests.OldChain chain) : IClassFixtur
     [Fact]
     public async Task More_votes_than_one_call_takes_are_all_counted()
     {
-        object[] votes = [.. AllVote(Empty).Select(static vote => VotingMessages.Decode(vote)!)];
+        ImmutableArray<VotingMessage> votes = AllVote(Empty);
         GrainSlotTallies tallies = new(_cluster.Grains, _rollup.Settings, silo: null!);
         Assert.Contains(
             await tallies.Count(_slot, [.. Enumerable.Repeat(votes[0], FeedLimits.MaxAttestations), .. votes], null),
@@ -140,24 +140,22 @@ public sealed class SlotVotesTests(SlotVotesTests.OldChain chain) : IClassFixtur
     }
 
     [Fact]
-    public async Task Garbage_forgeries_and_views_of_another_place_count_for_nothing_and_keep_no_vote_out()
+    public async Task Forgeries_and_views_of_another_place_count_for_nothing_and_keep_no_vote_out()
     {
-        byte[] good = AllVote(Empty)[0];
-        Ballot ballot = Assert.IsType<Ballot>(VotingMessages.Decode(good));
+        Ballot ballot = _rollup.Vote(_rollup.Committee.Members[0], Empty);
         SignerSet one = SignerSet.Of([KeyValuePair.Create(0, ballot.Signature)]);
-        ImmutableArray<byte[]>[] batches =
+        ImmutableArray<VotingMessage>[] batches =
         [
             default,
-            [null!, [], [0xc0], good[..^1], [.. good, 0], [.. Enumerable.Repeat((byte)0xff, 10_000)]],
             [.. Enumerable.Range(0, FeedLimits.MaxAttestations + 1).Select(i => AllVote(Empty)[i % 4])],
-            [good, AllVote(Empty)[1], _rollup.Vote(_rollup.Outsider, Empty)],
-            [(ballot with { Signature = TestRollup.Unrecoverable }).Encode()],
-            [new ViewCertificate(ballot.Context, true, Empty, one).Encode()],
-            [new Skip(ballot.Context, new SkipRange(Empty.View, _slot, SkipKind.Bonded), ballot.Signature).Encode()],
+            [ballot, AllVote(Empty)[1], _rollup.Vote(_rollup.Outsider, Empty)],
+            [ballot with { Signature = TestRollup.Unrecoverable }],
+            [new ViewCertificate(ballot.Context, true, Empty, one)],
+            [new Skip(ballot.Context, new SkipRange(Empty.View, _slot, SkipKind.Bonded), ballot.Signature)],
             AllVote(Proposal.Empty(new ViewId(_slot, uint.MaxValue), null, default)),
             AllVote(Proposal.Empty(new ViewId(0, 0), null, default)),
         ];
-        foreach (ImmutableArray<byte[]> batch in batches)
+        foreach (ImmutableArray<VotingMessage> batch in batches)
         {
             await Grain.Count(batch, null);
             Assert.Empty(await ShownAsync());
@@ -176,10 +174,10 @@ public sealed class SlotVotesTests(SlotVotesTests.OldChain chain) : IClassFixtur
         Assert.DoesNotContain((GrainStates.Tally, ahead.GetGrainId()), _cluster.Records.Keys);
     }
 
-    private static ViewCertificate[] CertificatesIn(IEnumerable<byte[]> messages) =>
-        [.. messages.Select(static encoded => VotingMessages.Decode(encoded)).OfType<ViewCertificate>()];
+    private static ViewCertificate[] CertificatesIn(IEnumerable<VotingMessage> messages) =>
+        [.. messages.OfType<ViewCertificate>()];
 
-    private ImmutableArray<byte[]> AllVote(Proposal proposal, bool isCommit = false) =>
+    private ImmutableArray<VotingMessage> AllVote(Proposal proposal, bool isCommit = false) =>
         [.. _rollup.Committee.Members.Select(member => _rollup.Vote(member, proposal, isCommit))];
 
     private async Task<ViewCertificate[]> ShownAsync() => CertificatesIn((await Grain.View())!.Votes);

@@ -150,11 +150,11 @@ internal sealed class TestRollup
     }
 
     /// <summary>The encoded vote or commit of a member.</summary>
-    internal byte[] Vote(Address member, Proposal proposal, bool isCommit = false)
+    internal Ballot Vote(Address member, Proposal proposal, bool isCommit = false)
     {
         Statement statement = proposal.StatementOf(
             isCommit ? AttestationKind.Commit : AttestationKind.Vote, Committee.ProposerAt(proposal.View.Slot));
-        return new Ballot(Settings.Context, isCommit, proposal, Sign(member, statement)).Encode();
+        return new Ballot(Settings.Context, isCommit, proposal, Sign(member, statement));
     }
 
     private static Signature FindUnrecoverable()

@@ -121,8 +121,8 @@ public sealed class BadInputTests : IClassFixture<PipelineCluster>
         ChunkProposal last = _rollup.Propose(_index, slot: TestRollup.Slot + 1);
         CheckpointProposal early = _rollup.ProposeCheckpoint([last], count: _index + 1, holdsLast: true);
         ISlotGrain next = _cluster.Grains.Slot(TestRollup.Slot + 1);
-        MessageReply refused = new(MessageOutcome.Rejected, nameof(RejectReason.OutsideWindow));
-        Assert.Equal([refused], (await next.Attest([_rollup.Attest(OtherMember, early.Header)])).Replies);
+        await next.Count([_rollup.Attest(OtherMember, early.Header)], early);
+        Assert.Equal(0, (await next.View())!.Signers);
         Proposal empty = Proposal.Empty(new ViewId(TestRollup.Slot + 1, 0), null, default);
         await next.Count([.. _rollup.Committee.Members.Select(member => _rollup.Vote(member, empty))], null);
         Assert.Empty((await next.View())!.Votes);
@@ -160,9 +160,12 @@ public sealed class BadInputTests : IClassFixture<PipelineCluster>
             RejectReason.InvalidProposalSignature => good with { ProposalSignature = TestRollup.Unrecoverable },
             _ => good with { ProposalSignature = _rollup.Sign(OtherMember, header.Statement) },
         };
-        BatchReply reply = await _cluster.Grains.Slot(TestRollup.Slot).Attest([bad]);
-        Assert.Equal([new MessageReply(MessageOutcome.Rejected, reason.ToString())], reply.Replies);
-        Assert.False(reply.IsCertified);
+        Validity validity =
+            _rollup.Settings.Validator.Validate(bad, new SlotCommittee.Known(_rollup.Committee), DateTimeOffset.UtcNow);
+        Assert.Equal(reason, Assert.IsType<Validity.Rejected>(validity).Reason);
+        ISlotGrain slot = _cluster.Grains.Slot(TestRollup.Slot);
+        await slot.Count([bad], new CheckpointProposal(good.Context, header, default));
+        Assert.Equal(0, (await slot.View())!.Signers);
     }
 
     [Fact]

@@ -44,9 +44,10 @@ public sealed class RefusingRollupTests
             (await chunk.Propose(proposal)).Outcome,
             (await chunk.Add(rollup.Flashblock(0, 0))).Outcome,
             .. (await chunk.Attest([rollup.Attest(member, proposal.Header)])).Replies.Select(reply => reply.Outcome),
-            .. (await cluster.Grains.Slot(TestRollup.Slot).Attest([rollup.Attest(member, checkpoint.Header)])).Replies.Select(reply => reply.Outcome),
         ];
-        Assert.Equal(Enumerable.Repeat(MessageOutcome.CommitteeUnknown, 4), outcomes);
+        Assert.Equal(Enumerable.Repeat(MessageOutcome.CommitteeUnknown, 3), outcomes);
+        Assert.Empty(await cluster.Grains.Slot(TestRollup.Slot).Count(
+            [.. rollup.Committee.Members.Select(one => rollup.Attest(one, checkpoint.Header))], null));
         Assert.Null(await chunk.Pull());
     }
 

@@ -89,6 +89,20 @@ public sealed class LockedDataTests
     }
 
     [Fact]
+    public void A_repeated_vote_is_known_without_a_check_until_its_member_displaces_it()
+    {
+        SlotTally tally = NewTally();
+        CheckpointAttestation[] votes =
+        [
+            .. Enumerable.Range(0, SlotTally.BlobsPerMember + 1)
+                .Select(i => Vote(2, new LockedBlobs([TestRollup.Digest($"{i}")]))),
+        ];
+        Assert.False(tally.Has(votes[0]));
+        Add(tally, votes);
+        Assert.Equal([votes[^2]], votes.Where(vote => !tally.Has(vote with { })));
+    }
+
+    [Fact]
     public void A_vote_counts_for_nothing_if_its_blobs_are_not_signed_by_its_voter()
     {
         CheckpointAttestation borrowed = Vote(0, Blobs) with { Data = Vote(1, Blobs).Data };

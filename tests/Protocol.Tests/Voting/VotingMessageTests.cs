@@ -37,6 +37,20 @@ public sealed class VotingMessageTests
         Assert.Equal(isMalformed, validity is Validity.Rejected);
     }
 
+    [Fact]
+    public void A_ballot_that_could_not_be_decoded_is_rejected_in_its_own_process_too()
+    {
+        TestRollup rollup = new(members: 4);
+        Proposal onItself = Proposal.Empty(new ViewId(2, 0), new ViewId(2, 0), default);
+        Address proposer = rollup.Committee.ProposerAt(2);
+        Signature vote = rollup.Sign(proposer, onItself.StatementOf(AttestationKind.Vote, proposer));
+        Ballot ballot = new(rollup.Domains.Context, false, onItself, vote);
+
+        Assert.Null(VotingMessages.Decode(ballot.Encode()));
+        Assert.IsType<Validity.Rejected>(VotingMessages.Validate(
+            ballot, rollup.Domains, rollup.Timetable.Consensus, rollup.Committee, rollup.During(2, 0)));
+    }
+
     [Theory]
     [InlineData(0, "", "", true)]
     [InlineData(0, "", "3a", false)]

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Consensus.Cluster;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Faults;
@@ -54,9 +55,8 @@ public sealed class AttestingScenarios
             }
 
             isProposed |= message.To == late && message.Method == nameof(ISiloFeed.Take)
-                && message.Argument(0) is FeedStreams.Votes
-                && ((FeedItem)message.Argument(1)!).Messages.Any(
-                    static one => VotingMessages.Decode(one) is Ballot { Proposal.View.Slot: 2 });
+                && message.Argument(0) is ImmutableArray<VotingMessage> news
+                && news.Any(static one => one is Ballot { Proposal.View.Slot: 2 });
             return isHeld && ((message.To == late && message.Stream is not null) || (message.From == late && isChunk));
         };
         DateTimeOffset deadline = pipeline.Timetable.AttestationDeadline(2);
@@ -228,7 +228,11 @@ public sealed class AttestingScenarios
                 of.FeeRecipient,
                 what == "gas" ? of.GasUsed + 1 : of.GasUsed);
             Assert.Equal(MessageOutcome.Accepted, (await pipeline.Grains.Chunk(3, 0).Propose(chunk)).Outcome);
-            await pipeline.OfferAsync(Proposal.Of(new ViewId(3, 0), previous.View, [header], isLast: true));
+            Exception? refusal = await Record.ExceptionAsync(
+                () => pipeline.OfferAsync(Proposal.Of(new ViewId(3, 0), previous.View, [header], isLast: true)));
+
+            // View 0 cannot have two chunks of its slot, so that ballot does not even decode.
+            Assert.Equal(what == "chunk count" ? typeof(InvalidDataException) : null, refusal?.GetType());
             await pipeline.Delay(TimeSpan.FromSeconds(2));
             if (fault is { } name)
             {

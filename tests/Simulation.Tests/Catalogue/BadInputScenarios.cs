@@ -33,7 +33,7 @@ public sealed class BadInputScenarios
         for (int i = 0; i < 20; i++)
         {
             FeedItem item = new("a stranger", i, [.. messages]);
-            foreach (string stream in new[] { FeedStreams.Chunks, FeedStreams.Votes })
+            foreach (string stream in new[] { FeedStreams.Chunks, FeedStreams.Skips })
             {
                 await streams.GetStream<FeedItem>(FeedStreams.Of(stream, pipeline.Genesis.Rollup)).OnNextAsync(item);
             }
@@ -42,7 +42,7 @@ public sealed class BadInputScenarios
             {
                 await silo.Feed.Take(FeedStreams.Transactions, item);
                 await silo.Feed.Take(FeedStreams.Flashblocks, item);
-                await silo.Feed.Take(FeedStreams.Votes, item);
+                await silo.Feed.Take(FeedStreams.Skips, item);
                 await silo.Feed.Take("of no name", item);
             }
         }

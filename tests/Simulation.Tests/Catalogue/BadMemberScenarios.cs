@@ -71,7 +71,7 @@ public sealed class BadMemberScenarios
             await pipeline.UntilSlot(Slot);
             SlotView tally = (await pipeline.Grains.Slot(Slot).View())!;
             FeedItem item = new("", 0, [StandInOf(pipeline, bad, from: 0).Encode()]);
-            await tally.Silos[0].Feed.Take(FeedStreams.Votes, item);
+            await tally.Silos[0].Feed.Take(FeedStreams.Skips, item);
             await UntilAllKnowAsync(pipeline, bad);
         });
 
@@ -123,7 +123,7 @@ public sealed class BadMemberScenarios
         let proposal = Proposal.Empty(new ViewId(slot, (uint)index), null, Keccak256.Hash([(byte)rival]))
         select pipeline.BallotOf(bad, proposal, isCommit);
 
-    private static void Run(int room, Func<SimulatedPipeline, Address, IEnumerable<object>> sign) => PipelineTest.Run(
+    private static void Run(int room, Func<SimulatedPipeline, Address, IEnumerable<IMessage>> sign) => PipelineTest.Run(
         async pipeline =>
         {
             Address bad = pipeline.Validators.First(key => key != pipeline.ProposerOf(Slot));
@@ -132,7 +132,7 @@ public sealed class BadMemberScenarios
             await pipeline.UntilSlot(Slot, TimeSpan.FromSeconds(0.5));
             int[] before = [.. Enumerable.Range(0, 4).Select(CountKept)];
             ScriptedPeer peer = await ScriptedPeer.ConnectAsync(pipeline, pipeline.ProposerHome(Slot), bad);
-            foreach (object[] some in sign(pipeline, bad).Chunk(32))
+            foreach (IMessage[] some in sign(pipeline, bad).Chunk(32))
             {
                 peer.Gossip(some);
             }

@@ -437,8 +437,7 @@ public sealed class HaltScenarios
             await pipeline.Delay(pipeline.Setup.Slot);
 
             SlotView? tally = await pipeline.Grains.Slot(Slot).View();
-            Assert.Contains(
-                tally!.Votes, static known => VotingMessages.Decode(known) is ViewCertificate { IsCommit: true });
+            Assert.Contains(tally!.Votes, static known => known is ViewCertificate { IsCommit: true });
         },
         One);
 

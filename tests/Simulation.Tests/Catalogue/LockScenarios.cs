@@ -120,9 +120,8 @@ public sealed class LockScenarios
         async pipeline =>
         {
             pipeline.Load(10);
-            pipeline.Lose = message => message is { Interface: nameof(ISlotGrain), Method: nameof(ISlotGrain.Count) }
-                && ((ImmutableArray<byte[]>)message.Argument(0)!)
-                .Any(one => VotingMessages.Decode(one) is CheckpointAttestation signOff && signOff.Slot == lost);
+            pipeline.Lose = message =>
+                message.ToCount().Any(one => one is CheckpointAttestation signOff && signOff.Slot == lost);
             await pipeline.Delay(pipeline.Timetable.InclusionEnd(lost) - pipeline.Now);
             Assert.DoesNotContain(pipeline.Landed(), landed => landed.Header.Slot == lost);
             pipeline.Lose = null;

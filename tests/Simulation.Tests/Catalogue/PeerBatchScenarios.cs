@@ -203,7 +203,7 @@ public sealed class PeerBatchScenarios
         (Batch good, Batch other) = (member.Make(member.Rubbish(0)), member.Make(member.Rubbish(1)));
         (await ScriptedPeer.ConnectAsync(p, 1)).Gossip(member.Offer(good));
         byte[] signature = p.Sign(p.Depositor, good.Header.Statement).ToArray();
-        object[] forgeries =
+        IMessage[] forgeries =
         [
             stranger.Offer(other),
             stranger.Offer(stranger.Make(member.Rubbish(0))),
@@ -212,7 +212,7 @@ public sealed class PeerBatchScenarios
             new BatchReceipt(GossipKey.Of(GossipTopic.BatchOffer, good.Header), good.Header.Hash, signature, []),
             new CertifiedBatch(new(good.Context, good.Header, BatchScheme.Ecdsa, new byte[] { 7 }, signature), good),
         ];
-        foreach (object forgery in forgeries)
+        foreach (IMessage forgery in forgeries)
         {
             ScriptedPeer peer = await ScriptedPeer.ConnectAsync(p, 1);
             peer.Gossip([.. Enumerable.Repeat(forgery, 10)]);

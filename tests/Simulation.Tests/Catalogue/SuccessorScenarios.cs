@@ -232,7 +232,7 @@ public sealed class SuccessorScenarios
         /// <summary>Waits for a second of the honest slot.</summary>
         internal Task At(double second) => _pipeline.UntilSlot(Honest, TimeSpan.FromSeconds(second));
 
-        internal void Send(params object[] messages) => _other.Gossip(messages);
+        internal void Send(params IMessage[] messages) => _other.Gossip(messages);
 
         internal async Task SubmitAsync() =>
             Assert.NotNull(await _pipeline.Submit(user: 0, _pipeline.ProposerHome(Honest)));

@@ -28,7 +28,7 @@ public sealed class TransportScenarios
             pipeline.Lose = message =>
             {
                 // A slot's tally tells its certificates by the same method.
-                bool isTold = message.Method == nameof(ISiloFeed.Take) && message.Argument(0) is FeedStreams.Votes;
+                bool isTold = message.Method == nameof(ISiloFeed.Take) && message.Argument(0) is not string;
                 sent.Add(isTold ? "votes" : message.Stream is null ? message.Method : "stream");
                 return false;
             };

@@ -10,10 +10,10 @@ namespace Cloud.Simulation.Tests.Support;
 internal static class CountedMessages
 {
     /// <summary>What a request brings to a slot's tally; nothing for other requests.</summary>
-    internal static IEnumerable<object> ToCount(this SimulatedMessage message) =>
+    internal static ImmutableArray<VotingMessage> ToCount(this SimulatedMessage message) =>
         message is { Interface: nameof(ISlotGrain), Method: nameof(ISlotGrain.Count) }
-        && message.Argument(0) is ImmutableArray<byte[]> encoded
-            ? encoded.Select(static one => VotingMessages.Decode(one)).OfType<object>()
+        && message.Argument(0) is ImmutableArray<VotingMessage> messages
+            ? messages
             : [];
 
     /// <summary>A slot's proposer builds and sends its chunks, but proposes none of them.</summary>
@@ -26,6 +26,6 @@ internal static class CountedMessages
     {
         Address proposer = pipeline.ProposerOf(proposal.View.Slot);
         pipeline.Invariants.Misbehaving.Add(proposer);
-        return pipeline.Grains.Slot(proposal.View.Slot).Count([pipeline.BallotOf(proposer, proposal).Encode()], null);
+        return pipeline.Grains.Slot(proposal.View.Slot).Count([pipeline.BallotOf(proposer, proposal)], null);
     }
 }

@@ -36,6 +36,6 @@ internal static class Withholding
         Proposal proposal = Proposal.Of(new ViewId(header.Slot, 0), previous, [header], isLast: true);
         await pipeline.Grains.Chunk(header.Slot, 0).Propose(chunk);
         await pipeline.Grains.Slot(header.Slot)
-            .Count([pipeline.BallotOf(pipeline.ProposerOf(header.Slot), proposal).Encode()], null);
+            .Count([pipeline.BallotOf(pipeline.ProposerOf(header.Slot), proposal)], null);
     }
 }

@@ -36,7 +36,7 @@ internal sealed class PeerTraitor(SimulatedPipeline pipeline, Address self)
     }
 
     /// <summary>Sends a message to one silo, unless it was sent before.</summary>
-    internal void Spread(object message)
+    internal void Spread(IMessage message)
     {
         // A committee that lacks its key would only close the link.
         GossipItem item = GossipItem.Of(message);

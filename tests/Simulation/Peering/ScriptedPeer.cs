@@ -70,7 +70,7 @@ internal sealed class ScriptedPeer
 
     internal void Send(byte[] frame) => _link.Receive(frame);
 
-    internal void Gossip(params object[] messages) => Send(
+    internal void Gossip(params IMessage[] messages) => Send(
         new PeerFrame(FrameKind.Gossip, [], [.. messages.Select(static one => GossipItem.Of(one).Encode())]).Encode());
 
     /// <summary>Sends a frame, and gives the silo the time to handle it.</summary>

@@ -17,7 +17,7 @@ namespace Cloud.Simulation.Pipeline;
 /// <param name="pipeline">The rollup.</param>
 /// <param name="self">Its key.</param>
 /// <param name="spread">Sends a message to some other installation; null where there is none.</param>
-internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<object>? spread = null)
+internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<IMessage>? spread = null)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
@@ -105,7 +105,7 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<o
         spread?.Invoke(skip);
         if (await pipeline.Ask(pipeline.Grains.Slot(building).View()) is { Silos: [_, ..] silos })
         {
-            _ = silos[Random.Next(silos.Length)].Feed.Take(FeedStreams.Votes, new FeedItem("", 0, [skip.Encode()]))
+            _ = silos[Random.Next(silos.Length)].Feed.Take(FeedStreams.Skips, new FeedItem("", 0, [skip.Encode()]))
                 .ContinueWith(static done => done.Exception, TaskScheduler.Current);
         }
     }
@@ -126,12 +126,12 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<o
 
         Proposal[] proposals =
         [
-            .. view.Votes.Select(static encoded => VotingMessages.Decode(encoded))
+            .. view.Votes
                 .Where(static known => known is not ViewCertificate { IsCommit: true, Proposal.IsLast: false })
                 .Select(static known => (known as Ballot)?.Proposal ?? (known as ViewCertificate)?.Proposal)
                 .Append(forged).OfType<Proposal>(),
         ];
-        List<object> signed = [];
+        List<VotingMessage> signed = [];
         foreach (Proposal proposal in proposals)
         {
             signed.AddRange([BallotFor(proposal, AttestationKind.Vote), BallotFor(proposal, AttestationKind.Commit)]);
@@ -144,7 +144,7 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<o
         }
 
         signed.ForEach(message => spread?.Invoke(message));
-        await pipeline.Ask(pipeline.Grains.Slot(slot).Count([.. signed.Select(VotingMessages.Encode)], null));
+        await pipeline.Ask(pipeline.Grains.Slot(slot).Count([.. signed], null));
         foreach (ChunkNotice notice in view.Chunks)
         {
             await Attest(notice);
