@@ -202,8 +202,13 @@ internal sealed class BlockMethods(ChainReader chain)
         }
 
         Transaction? transaction = chain.View.FindTransaction(in hash)?.Transaction;
-        if (transaction is null && !chain.Node.Pool.TryGetPublic(in hash, out transaction)
-            && PrunedErrors.OfTransaction(chain.View, in hash) is { } pruned)
+        if (transaction is null && !chain.Node.Pool.TryGetPublic(in hash, out transaction))
+        {
+            // It may have moved from the pool into a block meanwhile.
+            transaction = chain.View.FindTransaction(in hash)?.Transaction;
+        }
+
+        if (transaction is null && PrunedErrors.OfTransaction(chain.View, in hash) is { } pruned)
         {
             return new(pruned);
         }

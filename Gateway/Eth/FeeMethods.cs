@@ -143,17 +143,18 @@ internal sealed class FeeMethods(ChainReader chain, RpcOptions options)
         for (ulong number = newest - count + 1; count > 0 && number <= newest; number++)
         {
             call.Cancellation.ThrowIfCancellationRequested();
-            if (view.FindHeader(number) is { } header)
+            if (view.FindHeader(number) is not { } header)
             {
-                blocks.Add(header);
+                return new(ChainReader.BlockNotFound(view, new BlockReference.ByNumber(number)));
             }
+
+            blocks.Add(header);
         }
 
-        Write(call, view, blocks, percentiles);
-        return default;
+        return new(Write(call, view, blocks, percentiles));
     }
 
-    private void Write(RpcCall call, ReplicaView view, List<BlockHeader> blocks, double[] percentiles)
+    private RpcError? Write(RpcCall call, ReplicaView view, List<BlockHeader> blocks, double[] percentiles)
     {
         Utf8JsonWriter writer = call.Result;
         writer.WriteStartObject();
@@ -198,21 +199,33 @@ internal sealed class FeeMethods(ChainReader chain, RpcOptions options)
             foreach (BlockHeader block in blocks)
             {
                 call.Cancellation.ThrowIfCancellationRequested();
-                WriteRewards(writer, GasByTip(view, block), block.GasUsed, percentiles);
+                if (GasByTip(view, block) is not { } tips)
+                {
+                    return ChainReader.BlockNotFound(view, new BlockReference.ByNumber(block.Number));
+                }
+
+                WriteRewards(writer, tips, block.GasUsed, percentiles);
             }
 
             writer.WriteEndArray();
         }
 
         writer.WriteEndObject();
+        return null;
     }
 
     /// <summary>The gas that has paid each tip, the lowest tip first. Most transactions pay one of a few.</summary>
-    private static KeyValuePair<UInt256, ulong>[] GasByTip(ReplicaView view, BlockHeader header)
+    /// <returns>Null if the block was pruned since the request began.</returns>
+    private static KeyValuePair<UInt256, ulong>[]? GasByTip(ReplicaView view, BlockHeader header)
     {
-        if (header.GasUsed == 0 || view.FindBlock(header.Number) is not { } block)
+        if (header.GasUsed == 0)
         {
             return [];
+        }
+
+        if (view.FindBlock(header.Number) is not { } block)
+        {
+            return null;
         }
 
         Dictionary<UInt256, ulong> gas = [];

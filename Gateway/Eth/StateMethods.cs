@@ -27,7 +27,7 @@ internal sealed class StateMethods(ChainReader chain, CallGate gate, RpcOptions 
         new("eth_getProof", 3, GetProof) { Cost = ProofCost, Duration = RpcDuration.Call, BlockAt = 2 },
     ];
 
-    private ValueTask<RpcError?> GetBalance(RpcCall call)
+    private static ValueTask<RpcError?> GetBalance(RpcCall call)
     {
         Address address = call.Parameters.Address(0);
         BlockReference block = call.Parameters.Block(1);
@@ -47,7 +47,7 @@ internal sealed class StateMethods(ChainReader chain, CallGate gate, RpcOptions 
         });
     }
 
-    private ValueTask<RpcError?> GetCode(RpcCall call)
+    private static ValueTask<RpcError?> GetCode(RpcCall call)
     {
         Address address = call.Parameters.Address(0);
         BlockReference block = call.Parameters.Block(1);
@@ -55,7 +55,7 @@ internal sealed class StateMethods(ChainReader chain, CallGate gate, RpcOptions 
             writer.WriteHex(state.TryGetAccount(in address, out Account account) ? state.GetCode(account.CodeHash).Span : default));
     }
 
-    private ValueTask<RpcError?> GetStorageAt(RpcCall call)
+    private static ValueTask<RpcError?> GetStorageAt(RpcCall call)
     {
         Address address = call.Parameters.Address(0);
         UInt256 slot = call.Parameters.Slot(1);
@@ -108,7 +108,8 @@ internal sealed class StateMethods(ChainReader chain, CallGate gate, RpcOptions 
         });
     }
 
-    private ValueTask<RpcError?> Answer(RpcCall call, BlockReference block, Action<IStateReader, Utf8JsonWriter> write)
+    private static ValueTask<RpcError?> Answer(
+        RpcCall call, BlockReference block, Action<IStateReader, Utf8JsonWriter> write)
     {
         RpcError? error = call.Parameters.Error;
         if (error is null)
@@ -116,24 +117,11 @@ internal sealed class StateMethods(ChainReader chain, CallGate gate, RpcOptions 
             error = ChainReader.FindState(call.Chain, block, out IStateReader state);
             if (error is null)
             {
-                try
-                {
-                    write(state, call.Result);
-                }
-                catch (StateUnavailableException)
-                {
-                    error = PrunedMeanwhile();
-                }
+                write(state, call.Result);
             }
         }
 
         return new(error);
-    }
-
-    private RpcError PrunedMeanwhile()
-    {
-        ReplicaView view = chain.View;
-        return PrunedErrors.OfState(view, Math.Max(view.OldestState, 1) - 1);
     }
 
     private ValueTask<RpcError?> GetProof(RpcCall call)

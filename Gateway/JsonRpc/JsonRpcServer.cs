@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using Cloud.Duties.Memory;
+using Cloud.Execution.State;
 using Cloud.Gateway.Limits;
 using Cloud.Gateway.Metrics;
 using Microsoft.Extensions.Logging;
@@ -418,6 +419,11 @@ internal sealed partial class JsonRpcServer
         catch (BufferFullException full)
         {
             return full.Error;
+        }
+        catch (StateUnavailableException)
+        {
+            return new RpcError(
+                RpcErrorCode.Pruned, "pruned history unavailable: the state was given up while it was read");
         }
         catch (TraceTimeoutException exception)
         {

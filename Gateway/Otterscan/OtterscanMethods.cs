@@ -222,7 +222,12 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
             return WriteNull(call, null);
         }
 
-        Transaction? found = view.FindBlock(number)?.Transactions.FirstOrDefault(
+        if (view.FindBlock(number) is not { } block)
+        {
+            return new(ChainReader.BlockNotFound(view, new BlockReference.ByNumber(number)));
+        }
+
+        Transaction? found = block.Transactions.FirstOrDefault(
             one => one.Nonce == nonce && one.TryGetSender(out Address from) && from == sender);
         if (found is null)
         {
@@ -253,7 +258,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
 
         if (view.FindBlock(number) is not { } block)
         {
-            return WriteNull(call, WhyUnknown(view, number));
+            return new(ChainReader.BlockNotFound(view, new BlockReference.ByNumber(number)));
         }
 
         for (int i = 0; i < block.Transactions.Length; i++)
@@ -265,7 +270,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
             }
         }
 
-        return number == view.OldestState
+        return number <= view.OldestState
             ? new(WhyUnknown(view, number))
             : traces.FindCreationAsync(call, view, block, contract, Write);
 
@@ -305,13 +310,13 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
 
         return high;
 
-        bool Holds(ulong number) => view.FindState(number) is { } state && holds(state);
+        bool Holds(ulong number) =>
+            holds(view.FindState(number) ?? throw new StateUnavailableException(number, view.OldestState));
     }
 
     /// <summary>What holds in the oldest state may have come about in any block up to it.</summary>
-    private static RpcError? WhyUnknown(ReplicaView view, ulong number) => number == view.OldestState && number > 0
-        ? PrunedErrors.OfState(view, number - 1)
-        : PrunedErrors.OfBlock(view, number);
+    private static RpcError? WhyUnknown(ReplicaView view, ulong number) =>
+        number <= view.OldestState && number > 0 ? PrunedErrors.OfState(view, number - 1) : null;
 
     private ValueTask<RpcError?> Search(RpcCall call, bool isBefore)
     {

@@ -191,9 +191,13 @@ internal sealed class BundlerMethods(ChainReader chain, CallGate gate, Sponsor s
         LogFilter filter = new(UserOperations.EntryPoints, [[UserOperations.Topic], [hash]]);
         foreach ((ulong from, ulong to) in history.FindRanges(Participants.StandInFor(hash), SearchedBlocks))
         {
-            if (view.FindLogs(filter, from, to, 1, call.Cancellation) is LogSearch.Found { Logs: [var log] }
-                && view.FindTransaction(log.TransactionHash) is { } mined)
+            if (view.FindLogs(filter, from, to, 1, call.Cancellation) is LogSearch.Found { Logs: [var log] })
             {
+                if (view.FindTransaction(log.TransactionHash) is not { } mined)
+                {
+                    return ChainReader.BlockNotFound(view, new BlockReference.ByNumber(log.BlockNumber));
+                }
+
                 write(call.Result, hash, log.Log.Address, mined);
                 return null;
             }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net;
 using System.Text.Json;
 using Cloud.Bridge.Withdrawals;
@@ -7,6 +8,7 @@ using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
 using Cloud.Gateway.Addresses;
+using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Gateway.Tests.Support;
 using Cloud.L1.Abi;
@@ -147,6 +149,28 @@ public sealed class HistoryTests
         Assert.Equal("0x1", (await chain.ResultAsync("eth_getTransactionCount", user, first)).GetString());
     }
 
+    [Fact]
+    public async Task A_fee_history_is_error_4444_if_its_block_is_pruned_during_the_request()
+    {
+        await using StatusChain chain = await StartAsync(new ReplicaOptions { BlockHistory = 64, State = ShortState });
+        await chain.SendAsync(chain.Transfer(0, 0));
+        await SettleUpToAsync(chain, Blocks / 2);
+        using Utf8JsonWriter result = new(new HeldOutput(async () =>
+        {
+            await SettleUpToAsync(chain, Blocks);
+            await TestChain.UntilAsync(() => chain.Node.View.Oldest > 1);
+        }));
+        RpcCall call = new(
+            new RpcParameters(JsonElement.Parse("""[1, "0x1", [50]]""")), result, null!, new(chain.Node.View, null),
+            TimeProvider.System, TestContext.Current.CancellationToken);
+
+        RpcMethodTable methods = chain.Services.GetRequiredService<RpcMethodTable>();
+        RpcError? error = await methods.Find("eth_feeHistory")!.Handler(call);
+
+        Assert.True(chain.Node.View.Oldest > 1);
+        Assert.Equal(Pruned, error?.Code);
+    }
+
     private static Task<StatusChain> StartAsync(ReplicaOptions options) => StatusChain.StartAsync(
         options: options,
         change: genesis => genesis with
@@ -164,24 +188,42 @@ public sealed class HistoryTests
             chain.Transfer(0, 0, gas: 100_000, value: 0, data: Convert.FromHexString(Contracts.Logger), creates: true));
         await chain.SealAsync();
         Hash256 withdrawn = await chain.SendAsync(chain.Transfer(1, 0, Withdrawal.MessagePasser, gas: 200_000));
-        while (chain.Node.View.Latest.Number < Blocks)
+
+        // A commit keeps the state of the commit before it, so none may be longer than the history.
+        await SettleUpToAsync(chain, Blocks / 2);
+        await SettleUpToAsync(chain, Blocks);
+        return (logged.ToString(), withdrawn.ToString());
+    }
+
+    private static async Task SettleUpToAsync(StatusChain chain, ulong height)
+    {
+        while (chain.Node.View.Latest.Number < height)
         {
             await chain.SealAsync();
             if (chain.Node.View.Latest.Proposal!.Header.IsLast)
             {
                 await chain.LandAsync(await chain.ProposeCheckpointAsync());
             }
-
-            // A commit keeps the state of the commit before it, so none may be longer than the history.
-            if (chain.Node.View.Latest.Number == Blocks / 2)
-            {
-                await chain.FinalizeAsync();
-                await TestChain.UntilAsync(() => chain.Node.View.Recent[0].Number == Blocks / 2);
-            }
         }
 
         await chain.FinalizeAsync();
-        await TestChain.UntilAsync(() => chain.Node.View.Recent[0].Number == Blocks, () => $"{chain.Node.View.Tips}");
-        return (logged.ToString(), withdrawn.ToString());
+        await TestChain.UntilAsync(() => chain.Node.View.Recent[0].Number == height, () => $"{chain.Node.View.Tips}");
+    }
+
+    /// <summary>Holds a method up when it begins to write its answer, until some work is done.</summary>
+    private sealed class HeldOutput(Func<Task> meanwhile) : IBufferWriter<byte>
+    {
+        private readonly ArrayBufferWriter<byte> _bytes = new();
+        private readonly Lazy<Task> _work = new(() => Task.Run(meanwhile));
+
+        public void Advance(int count) => _bytes.Advance(count);
+
+        public Span<byte> GetSpan(int sizeHint) => GetMemory(sizeHint).Span;
+
+        public Memory<byte> GetMemory(int sizeHint)
+        {
+            _work.Value.GetAwaiter().GetResult();
+            return _bytes.GetMemory(sizeHint);
+        }
     }
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.Json;
+using Cloud.Execution.State;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Limits;
 using Cloud.Gateway.Tests.Support;
@@ -173,6 +174,14 @@ public sealed class JsonRpcServerTests
         using TestServer server = new([faulty]);
         Assert.Equal((-32603, "internal error"), await server.ErrorAsync("""{"id":1,"method":"faulty"}"""));
         Assert.Single(server.Defects);
+    }
+
+    [Fact]
+    public async Task A_state_that_is_pruned_while_any_method_reads_it_is_error_4444()
+    {
+        using TestServer server = new([new("reader", 0, _ => throw new StateUnavailableException(1, 2))]);
+        Assert.Equal(4444, (await server.ErrorAsync("""{"id":1,"method":"reader"}""")).Code);
+        Assert.Empty(server.Defects);
     }
 
     [Fact]
