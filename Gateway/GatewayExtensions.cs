@@ -11,11 +11,8 @@ using Cloud.Gateway.Keys;
 using Cloud.Gateway.Limits;
 using Cloud.Gateway.Metrics;
 using Cloud.Gateway.Operators;
-using Cloud.Gateway.Otterscan;
-using Cloud.Gateway.Simulation;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Subscriptions;
-using Cloud.Gateway.Tracing;
 using Cloud.Gateway.Webhooks;
 using Cloud.Gateway.WebSockets;
 using Cloud.Replica.Node;
@@ -64,6 +61,7 @@ public static class GatewayExtensions
         services.AddLoops(static all => CreateFlashblockPump(all).Loops());
         AddStatus(services);
         services.AddDuties<AddressIndexer>();
+        services.AddSingleton<CallMethods>();
         services.AddSingleton<LogMethods>();
         services.AddSingleton(CreateMethods);
         services.AddSingleton<JsonRpcServer>();
@@ -269,10 +267,8 @@ public static class GatewayExtensions
         CallGate gate = services.GetRequiredService<CallGate>();
         ClientMemory memory = services.GetRequiredService<ClientMemory>();
         LogMethods logs = services.GetRequiredService<LogMethods>();
-        CallMethods calls = new(chain, gate, options);
-        TraceMethods traces = new(chain, calls, gate, options);
+        CallMethods calls = services.GetRequiredService<CallMethods>();
         TransactionWaiters waiters = services.GetRequiredService<TransactionWaiters>();
-        AddressIndexer indexer = services.GetRequiredService<AddressIndexer>();
         SealGate seals = new(chain, services.GetRequiredService<PositionGate>());
         StandingMethods standing = new(chain, services.GetService<INodeStanding>());
         ProverMethods provers = new(services.GetService<ReportBook>());
@@ -287,10 +283,6 @@ public static class GatewayExtensions
             .. calls.All(),
             .. new FillMethods(chain, calls, gate).All(),
             .. new BundleCallMethods(chain, gate, options).All(),
-            .. new SimulateMethods(chain, gate, options).All(),
-            .. traces.All(),
-            .. new OtterscanMethods(chain, traces, indexer, gate).All(),
-            .. new TokenMethods(chain, indexer).All(),
             .. new FeeMethods(chain, options).All(),
             .. logs.All(),
             .. new FilterMethods(chain, logs, options, memory, time).All(),

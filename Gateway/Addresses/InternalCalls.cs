@@ -6,7 +6,6 @@ using Cloud.Execution.Processing;
 using Cloud.Execution.State;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Gateway.Tracing;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Addresses;

@@ -75,12 +75,12 @@ internal sealed class RpcHttpEndpoint(
             response.ContentType = Json;
             await AnswerWriter.WriteAsync(context, output.Written, time).ConfigureAwait(false);
         }
-        catch (BufferFullException full) when (full.IsOfShare)
+        catch (RpcLimitException full) when (full.IsOfShare)
         {
             await WriteErrorAsync(response, StatusCodes.Status429TooManyRequests, full.Error).ConfigureAwait(false);
         }
         catch (Exception exception) when (exception
-            is BufferFullException or BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge })
+            is RpcLimitException or BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge })
         {
             string tooLarge = $"request too large: at most {options.MaxRequestBytes} bytes are allowed";
             await WriteErrorAsync(response, StatusCodes.Status413PayloadTooLarge, RpcError.InvalidRequest(tooLarge))

@@ -104,7 +104,7 @@ internal sealed partial class JsonRpcServer
                 return await HandleOneAsync(root, alone, session, output, writer, cancellationToken)
                     .ConfigureAwait(false);
             }
-            catch (BufferFullException full)
+            catch (RpcLimitException full)
             {
                 // Not even an error or the last bracket has room, so the whole text is refused.
                 writer.Reset(output);
@@ -416,7 +416,7 @@ internal sealed partial class JsonRpcServer
         {
             throw;
         }
-        catch (BufferFullException full)
+        catch (RpcLimitException full)
         {
             return full.Error;
         }
@@ -424,14 +424,6 @@ internal sealed partial class JsonRpcServer
         {
             return new RpcError(
                 RpcErrorCode.Pruned, "pruned history unavailable: the state was given up while it was read");
-        }
-        catch (TraceTimeoutException exception)
-        {
-            return RpcError.Server(exception.Message);
-        }
-        catch (TraceTooLongException exception)
-        {
-            return new RpcError(RpcErrorCode.ResponseTooLarge, exception.Message);
         }
         catch (Exception exception)
         {

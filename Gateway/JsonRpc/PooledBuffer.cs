@@ -5,7 +5,7 @@ using Cloud.Duties.Memory;
 namespace Cloud.Gateway.JsonRpc;
 
 /// <summary>A growing buffer for a request or an answer, from which the end can be cut off. Not thread-safe.</summary>
-/// <remarks>Writing past its limit, or past its client's share, throws a <see cref="BufferFullException"/>.</remarks>
+/// <remarks>Writing past its limit, or past its client's share, throws a <see cref="RpcLimitException"/>.</remarks>
 /// <param name="limit">Most bytes that it may hold.</param>
 /// <param name="memory">What it counts against, disposed with it; null for a buffer of the gateway's own.</param>
 internal sealed class PooledBuffer(int limit, MemoryLease? memory = null) : IBufferWriter<byte>, IDisposable
@@ -72,10 +72,10 @@ internal sealed class PooledBuffer(int limit, MemoryLease? memory = null) : IBuf
 
         int size = needed <= limit
             ? (int)Math.Min(limit, BitOperations.RoundUpToPowerOf2((uint)needed))
-            : throw new BufferFullException(RpcError.TooLarge(limit));
+            : throw new RpcLimitException(RpcError.TooLarge(limit));
         if (memory?.TryResize(size) == false)
         {
-            throw new BufferFullException(RpcError.NoMemory(memory)) { IsOfShare = true };
+            throw new RpcLimitException(RpcError.NoMemory(memory)) { IsOfShare = true };
         }
 
         byte[] larger = size > MaxPooled ? GC.AllocateUninitializedArray<byte>(size) : ArrayPool<byte>.Shared.Rent(size);

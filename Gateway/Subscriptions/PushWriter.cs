@@ -21,7 +21,7 @@ internal sealed class PushWriter(long maxBytes)
             buffer.Write("}}"u8);
             return buffer.Written.ToArray();
         }
-        catch (BufferFullException)
+        catch (RpcLimitException)
         {
             return null;
         }

@@ -39,7 +39,7 @@ internal static class MessageReader
                 }
             }
         }
-        catch (BufferFullException full)
+        catch (RpcLimitException full)
         {
             refusal = full.Message;
         }

@@ -4,6 +4,7 @@ using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Validators;
 using Cloud.Duties;
+using Cloud.Explorer;
 using Cloud.Gateway;
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Operators;
@@ -73,6 +74,7 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
             Parts.Deployment.L1ChainId.ToString(CultureInfo.InvariantCulture);
         _ = RoleChoice.ServesUsers(silo)
             ? services.AddGateway(builder.Configuration).AddTenantFiles()
+                .AddSingleton<IGatewayModule, ExplorerModule>()
                 .AddSponsoring(options.KeyPassword, !RollupPlan.IsDevelopmentChain(Parts.Deployment.L1ChainId))
             : services.AddMetricsExport().AddAlarms();
         services.AddHealthChecks().AddCheck<NodeHealthCheck>("silo", tags: [HealthEndpoints.ReadyTag]);

@@ -10,7 +10,7 @@ public sealed partial class LayoutTests
     [
         "Ethereum", "Protocol", "Client", "Storage", "Duties", "Execution", "L1", "Bridge", "Deployment", "Settlement",
         "Legacy", "GplContracts", "Traffic", "Replica", "Builder", "Consensus", "Network", "Batches", "Tenants",
-        "Grains.Interfaces", "Grains", "Gateway", "Migrations", "Silo", "Cli", "DevNet", "Testing", "Host",
+        "Grains.Interfaces", "Grains", "Gateway", "Explorer", "Migrations", "Silo", "Cli", "DevNet", "Testing", "Host",
     ];
 
     [Fact]
@@ -35,16 +35,18 @@ public sealed partial class LayoutTests
         Assert.Empty(violations);
     }
 
-    [Fact]
-    public void Only_the_start_of_a_silo_names_the_project_for_batches()
+    [Theory]
+    [InlineData("Batches", "Silo", "Silo/Pipeline/PipelineSiloBuilderExtensions.cs")]
+    [InlineData("Explorer", "Silo", "Silo/Hosting/HostServices.cs")]
+    public void Only_one_file_of_the_start_up_names_the_project_of_a_feature(string feature, string user, string file)
     {
         Assert.Equal(
-            ["Silo"],
-            Repository.ProductProjects.Where(one => References(one.Value).Contains("Batches")).Select(one => one.Key));
+            [user],
+            Repository.ProductProjects.Where(one => References(one.Value).Contains(feature)).Select(one => one.Key));
         Assert.Equal(
-            ["Silo/Pipeline/PipelineSiloBuilderExtensions.cs"],
-            Repository.ProductProjects.Keys.Except(["Batches"]).SelectMany(Repository.SourceFiles)
-                .Where(source => File.ReadAllText(source).Contains("Cloud.Batches", StringComparison.Ordinal))
+            [file],
+            Repository.ProductProjects.Keys.Except([feature]).SelectMany(Repository.SourceFiles)
+                .Where(source => File.ReadAllText(source).Contains($"Cloud.{feature}", StringComparison.Ordinal))
                 .Select(Repository.Relative));
     }
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Cloud.Ethereum.Crypto;
-using Cloud.Gateway.JsonRpc;
+using Cloud.Explorer.Tracing;
 using Cloud.Gateway.Tests.Support;
 
 namespace Cloud.Gateway.Tests.Eth;

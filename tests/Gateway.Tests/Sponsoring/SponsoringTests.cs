@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Cloud.Deployment.Genesis;
 using Cloud.Ethereum.Primitives;
+using Cloud.Explorer;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Keys;
 using Cloud.Gateway.Sponsoring;
@@ -190,7 +191,7 @@ public sealed class SponsoringTests : IAsyncLifetime
         builder.Configuration["Gateway:Keys:OperatorKey"] = Operator;
         builder.Configuration["Gateway:Rpc:MethodTimeout"] = "00:01:00";
         builder.Services.AddSingleton(_chain.Node).AddSingleton<ITenantStore>(_store)
-            .AddGateway(builder.Configuration).AddSponsoring(password);
+            .AddGateway(builder.Configuration).AddSingleton<IGatewayModule, ExplorerModule>().AddSponsoring(password);
         _gateways.Add(builder.Build().MapGateway());
         await _gateways[^1].StartAsync(Token);
         return _gateways[^1].Urls.First();

@@ -9,6 +9,7 @@ using Cloud.Ethereum.Crypto;
 using Cloud.Ethereum.Primitives;
 using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Processing;
+using Cloud.Explorer;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Sponsoring;
 using Cloud.Protocol.Committees;
@@ -158,7 +159,8 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
         builder.Logging.SetMinimumLevel(LogLevel.Error);
         builder.Services.AddSingleton(chain.Node);
         configure?.Invoke(builder);
-        builder.Services.AddGateway(builder.Configuration).AddSponsoring();
+        builder.Services.AddGateway(builder.Configuration).AddSingleton<IGatewayModule, ExplorerModule>()
+            .AddSponsoring();
         chain._application = builder.Build();
         chain._application.MapGateway();
         await chain._application.StartAsync(Token);
