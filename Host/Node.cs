@@ -5,6 +5,7 @@ using System.Runtime.InteropServices;
 using Cloud.Cli.CommandLine;
 using Cloud.Deployment.Genesis;
 using Cloud.Ethereum.Crypto;
+using Cloud.Fleet;
 using Cloud.L1.Keys;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
@@ -74,7 +75,9 @@ internal static class Node
                 // A fleet would report this for each rollup, and go on.
                 NativeLibraries.LoadForPrecompiles();
                 await starting.CloseAsync().ConfigureAwait(false);
-                await FleetRun.RunAsync(rollups, options.Listen, OptionsOf(options) with { KeyPassword = password }, stopped.Token).ConfigureAwait(false);
+                RollupHostOptions each = OptionsOf(options) with { KeyPassword = password };
+                await FleetRun.RunAsync(rollups, options.Listen, each, Launcher.Cli, stopped.Token)
+                    .ConfigureAwait(false);
                 return Done;
             }
 

@@ -10,7 +10,8 @@ public sealed partial class LayoutTests
     [
         "Ethereum", "Protocol", "Client", "Storage", "Duties", "Execution", "L1", "Bridge", "Deployment", "Settlement",
         "Legacy", "GplContracts", "Traffic", "Replica", "Builder", "Consensus", "Network", "Batches", "Tenants",
-        "Grains.Interfaces", "Grains", "Gateway", "Explorer", "Migrations", "Silo", "Cli", "DevNet", "Testing", "Host",
+        "Grains.Interfaces", "Grains", "Gateway", "Explorer", "Migrations", "Silo", "Fleet", "Cli", "DevNet", "Testing",
+        "Host",
     ];
 
     [Fact]
@@ -38,6 +39,7 @@ public sealed partial class LayoutTests
     [Theory]
     [InlineData("Batches", "Silo", "Silo/Pipeline/PipelineSiloBuilderExtensions.cs")]
     [InlineData("Explorer", "Silo", "Silo/Hosting/HostServices.cs")]
+    [InlineData("Fleet", "Host", "Host/Node.cs")]
     public void Only_one_file_of_the_start_up_names_the_project_of_a_feature(string feature, string user, string file)
     {
         Assert.Equal(
@@ -111,7 +113,7 @@ public sealed partial class LayoutTests
     [Fact]
     public void Outside_the_silo_a_role_is_named_only_where_it_is_set() => Assert.Equal(
         [
-            "Cli/Commands/BuilderCommand.cs", "Host/Fleet/HostedTerms.cs", "Host/RunOptions.cs",
+            "Cli/Commands/BuilderCommand.cs", "Fleet/HostedTerms.cs", "Host/RunOptions.cs",
             "Testing/Clusters/SiloCluster.cs",
         ],
         Repository.ProductProjects.Keys.Except(["Silo"]).SelectMany(Repository.SourceFiles)

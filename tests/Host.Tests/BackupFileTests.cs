@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Cloud.Deployment.Folders;
+using Cloud.Fleet;
 using Cloud.Harness;
-using Cloud.Host.Fleet;
 using Cloud.Host.Tests.Fleet;
 using Cloud.Silo.Tenants;
 using Cloud.Tenants;

@@ -1,5 +1,5 @@
 using Cloud.Deployment.Descriptions;
-using Cloud.Host.Fleet;
+using Cloud.Fleet;
 using Cloud.Silo;
 using Cloud.Silo.Rollups;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Cloud.Ethereum.Inputs;
+using Cloud.Fleet;
 using Cloud.Harness;
-using Cloud.Host.Fleet;
 using Cloud.Protocol.Time;
 using Cloud.Settlement.Joining;
 using Cloud.Silo;

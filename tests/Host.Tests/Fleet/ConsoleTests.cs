@@ -1,5 +1,5 @@
+using Cloud.Fleet;
 using Cloud.Harness;
-using Cloud.Host.Fleet;
 using Cloud.Testing.L1;
 using Cloud.Tests;
 

@@ -1,6 +1,6 @@
 using Cloud.Deployment.Provisioning;
 using Cloud.Ethereum.Primitives;
-using Cloud.Host.Fleet;
+using Cloud.Fleet;
 using Cloud.L1.Client;
 
 namespace Cloud.Host.Tests.Fleet;

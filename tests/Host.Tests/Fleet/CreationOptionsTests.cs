@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Cloud.Deployment.Descriptions;
 using Cloud.Deployment.Validators;
-using Cloud.Host.Fleet;
+using Cloud.Fleet;
 using Cloud.L1.Contracts;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
@@ -13,7 +13,7 @@ public sealed class CreationOptionsTests
     [Fact]
     public void Every_field_of_a_plan_is_a_documented_field_of_a_creation()
     {
-        string api = File.ReadAllText(Path.Combine(Harness.Checkout.Root, "Host/Fleet/fleet.openapi.json"));
+        string api = File.ReadAllText(Path.Combine(Harness.Checkout.Root, "Fleet/fleet.openapi.json"));
         Assert.All(RollupFields.All, field => Assert.Contains($"\"{field.Name}\": {{", api, StringComparison.Ordinal));
     }
 

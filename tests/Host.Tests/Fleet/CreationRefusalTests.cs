@@ -5,7 +5,7 @@ using Cloud.Bridge.Withdrawals;
 using Cloud.Deployment.Descriptions;
 using Cloud.Deployment.Provisioning;
 using Cloud.Ethereum.Primitives;
-using Cloud.Host.Fleet;
+using Cloud.Fleet;
 using Cloud.L1.JsonRpc;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;

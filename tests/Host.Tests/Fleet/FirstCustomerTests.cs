@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
 using Cloud.Deployment.Genesis;
-using Cloud.Host.Fleet;
+using Cloud.Fleet;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 using Cloud.Tests;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Cloud.Deployment.Folders;
-using Cloud.Host.Fleet;
+using Cloud.Fleet;
 using Cloud.Replica.Views;
 using Cloud.Testing;
 

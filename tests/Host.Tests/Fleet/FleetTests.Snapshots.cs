@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Cloud.Host.Fleet;
+using Cloud.Fleet;
 using Cloud.Host.Tests.Repair;
 using Cloud.Testing;
 

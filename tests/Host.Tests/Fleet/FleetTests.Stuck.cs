@@ -1,9 +1,9 @@
 using System.Net;
 using System.Text.Json;
 using Cloud.Deployment.Genesis;
+using Cloud.Fleet;
 using Cloud.Gateway.Http;
 using Cloud.Harness;
-using Cloud.Host.Fleet;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 

@@ -2,7 +2,7 @@ using Cloud.Deployment.Folders;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Provisioning;
 using Cloud.Ethereum.Primitives;
-using Cloud.Host.Fleet;
+using Cloud.Fleet;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;

@@ -4,7 +4,7 @@ using Cloud.Ethereum.Transactions;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
-using Cloud.Host.Fleet;
+using Cloud.Fleet;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Blocks;

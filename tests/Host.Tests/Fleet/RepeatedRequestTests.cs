@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Cloud.Ethereum.Primitives;
-using Cloud.Host.Fleet;
+using Cloud.Fleet;
 
 namespace Cloud.Host.Tests.Fleet;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text.Json;
 using Cloud.Deployment.Folders;
+using Cloud.Fleet;
 using Cloud.Gateway.Operators;
-using Cloud.Host.Fleet;
 using Cloud.Silo.Tenants;
 using Cloud.Tenants;
 using Cloud.Testing.L1;

@@ -2,7 +2,7 @@ using Cloud.Deployment.Genesis;
 using Cloud.Duties.Alarms;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
-using Cloud.Host.Fleet;
+using Cloud.Fleet;
 using Cloud.Host.Tests.Fleet;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;

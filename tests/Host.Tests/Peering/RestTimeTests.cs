@@ -1,6 +1,6 @@
 using System.Net;
 using Cloud.Duties.Alarms;
-using Cloud.Host.Fleet;
+using Cloud.Fleet;
 using Cloud.Host.Tests.Fleet;
 using Cloud.Settlement.Joining;
 using Cloud.Silo.Peering;

@@ -51,7 +51,7 @@ public sealed partial class ReferenceTests
     {
         ReferencePage page = new("routes.md");
         Set("Routes of a rollup", "Gateway/Status/status.openapi.json", "Gateway/Operators/operator.openapi.json");
-        Set("Routes of a process with many rollups", "Host/Fleet/fleet.openapi.json");
+        Set("Routes of a process with many rollups", "Fleet/fleet.openapi.json");
         page.Check();
 
         void Set(string heading, params string[] documents)

@@ -5,7 +5,7 @@ using Cloud.Duties.Alarms;
 using Cloud.Ethereum.Crypto;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
-using Cloud.Host.Fleet;
+using Cloud.Fleet;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Recovery;
 using Cloud.Replica.Snapshots;

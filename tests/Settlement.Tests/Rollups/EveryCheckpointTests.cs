@@ -4,7 +4,7 @@ using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
 using Cloud.Ethereum.Primitives;
 using Cloud.Ethereum.Transactions;
-using Cloud.Host.Fleet;
+using Cloud.Fleet;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Replica.Blocks;
