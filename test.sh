@@ -158,6 +158,24 @@ run_chaos() {
   tests/driven/run.sh dotnet "$(program Load)" chaos --seeds "$1" --without large-calldata standing-veto
 }
 
+# copy_without_batches FOLDER: Testing.Tests as a build without the project Batches gives it. Only Silo can see that
+# project's types, so nothing else is compiled again.
+copy_without_batches() {
+  local built
+  built=$(dirname "$(program Testing.Tests)")
+  [ ${#compiled[@]} = 0 ] || built=${built/artifacts\/bin/artifacts/precompiled}
+  dotnet build Silo -c "$configuration" -p:WithBatches=false --no-restore --no-dependencies -v quiet --tl:off \
+    && rm -rf "$1" && mkdir -p "${1%/*}" && cp -al "$built" "$1" && rm "$1"/Cloud.{Batches,Silo}.dll \
+    && cp "artifacts/bin/Silo/${configuration,,}_without-batches/Cloud.Silo.dll" "$1"
+}
+
+# run_without_batches: the quick tier's whole chain, from a transaction to its proof and through a restart.
+run_without_batches() {
+  local copy="artifacts/without-batches/Testing.Tests/${configuration,,}"
+  locked "the build" copy_without_batches "$copy" && tests/driven/run.sh dotnet "$copy/Cloud.Testing.Tests.dll" \
+    -noLogo -noColor -result-xml "$results/without-batches.xml" -trait Tier=Quick
+}
+
 # run_check NAME: a linter, a type checker, the contracts' invariants, a model, or the tests of a TypeScript folder.
 run_check() {
   # ESLint cannot use TypeScript 7 yet, so its folder has an older compiler.
@@ -187,6 +205,7 @@ run_check() {
     dashboard-browser) node_tests dashboard tests/browser ;;
     chaos-*) run_chaos "${1#chaos-}" ;;
     short-*) bench/short.sh ${compiled:+--precompiled} "${1#short-}" ;;
+    without-batches) run_without_batches ;;
     packages) node_tests tests/packages . ;;
     *) fail "unknown check: $1" "add it to run_check" ;;
   esac
@@ -218,7 +237,7 @@ if [ -z "$filter" ] && includes model; then
   jobs+=(weakenings)
 fi
 if [ -z "$filter" ] && includes e2e; then
-  jobs+=(chaos-{6,11,18} dashboard-browser packages)
+  jobs+=(chaos-{6,11,18} dashboard-browser packages without-batches)
   if compgen -G "$root/contracts/node_modules/@foundry-rs/forge-*/bin/forge" >/dev/null; then
     jobs+=(invariants)
   else
@@ -267,7 +286,7 @@ quiet_lane=(Gateway.Tests Testing.Tests packages)
 # All other jobs give way, and form one queue. The longest come first, so that no core is idle at the end. The many
 # whole chains come last, in an order that follows from the commit, so that --within does not always skip the same.
 queue=(Settlement.Tests Host.Tests.StoredData.ContractUpgradeTests Simulation.Tests chaos-{6,11,18} Execution.Tests
-  eslint model Protocol.Tests weakenings invariants)
+  eslint model Protocol.Tests weakenings without-batches invariants)
 for name in "${jobs[@]}"; do
   [[ " ${busy_lane[*]} ${quiet_lane[*]} ${chains[*]} " == *" $name "* ]] || queue+=("$name")
 done

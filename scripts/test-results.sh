@@ -27,7 +27,7 @@ attribute() {
 judge() {
   echo "== $1, $(cat "$results/$1.seconds") s"
   case $1 in
-    *.Tests*) judge_project "$@" ;;
+    *.Tests*|without-batches) judge_project "$@" ;;
     dashboard|dashboard-browser|verify|prover|prover-long|infra|packages|contract-checks) judge_node_tests "$@" ;;
     model|weakenings|short-*) judge_cases "$@" ;;
     *) judge_check "$@" ;;
