@@ -6,12 +6,7 @@ internal interface IPushConnection
     /// <summary>Most bytes that may wait for the client.</summary>
     long MaxQueuedBytes { get; }
 
-    /// <summary>Queues a message. Never waits: where the queue is full the connection is closed, and the client told why.</summary>
-    /// <param name="message">JSON text. Shared between connections: nobody writes to it.</param>
-    /// <returns>False where the connection is closed or closing.</returns>
-    bool TryPush(ReadOnlyMemory<byte> message);
-
-    /// <summary>Queues a message of two parts.</summary>
+    /// <summary>Queues a message of two parts. Never waits: a full queue closes the connection.</summary>
     /// <param name="head">The first part.</param>
     /// <param name="body">The rest. Shared between connections: nobody writes to it.</param>
     /// <returns>False where the connection is closed or closing.</returns>
@@ -24,9 +19,6 @@ internal interface IPushConnection
     /// <summary>Closes the connection after what is queued was sent.</summary>
     /// <param name="reason">For the client.</param>
     void Close(string reason);
-
-    /// <summary>Completes when the connection is closed.</summary>
-    CancellationToken Closed { get; }
 
     /// <summary>Subscriptions of the connection.</summary>
     Subscriptions.SubscriptionSet Subscriptions { get; }

@@ -12,9 +12,6 @@ internal readonly record struct ClientId(IPAddress Address, string? Key, RateLim
 {
     private const int Ipv6Prefix = 8;
 
-    /// <summary>A client of this process itself.</summary>
-    public static ClientId Local { get; } = new(IPAddress.Loopback, null);
-
     /// <summary>The API key that the client showed; null for none.</summary>
     public ApiKey? ApiKey { get; init; }
 

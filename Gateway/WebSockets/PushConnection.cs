@@ -63,7 +63,7 @@ internal sealed class PushConnection : IPushConnection, IAsyncDisposable
         Subscriptions = new SubscriptionSet(maxSubscriptions);
     }
 
-    /// <inheritdoc/>
+    /// <summary>Completes when the connection is closed.</summary>
     public CancellationToken Closed => _closed.Token;
 
     /// <inheritdoc/>
@@ -72,7 +72,7 @@ internal sealed class PushConnection : IPushConnection, IAsyncDisposable
     /// <inheritdoc/>
     public SubscriptionSet Subscriptions { get; }
 
-    /// <inheritdoc/>
+    /// <summary>Queues a message of one part.</summary>
     public bool TryPush(ReadOnlyMemory<byte> message) => TryPush(default, message, WebSocketMessageType.Text);
 
     /// <inheritdoc/>

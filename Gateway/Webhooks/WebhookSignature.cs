@@ -1,5 +1,4 @@
 using System.Buffers.Text;
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -33,21 +32,6 @@ public static class WebhookSignature
         ArgumentNullException.ThrowIfNull(secret);
         return Version + Convert.ToHexStringLower(Mac(Encoding.UTF8.GetBytes(secret), id, at, body));
     }
-
-    /// <summary>Checks a message as a receiver does.</summary>
-    /// <param name="secret">The hook's secret.</param>
-    /// <param name="id">Value of <see cref="IdHeader"/>.</param>
-    /// <param name="time">Value of <see cref="TimeHeader"/>.</param>
-    /// <param name="signature">Value of <see cref="Header"/>.</param>
-    /// <param name="body">The message.</param>
-    /// <param name="now">The receiver's time.</param>
-    /// <param name="tolerance">How far the clocks may differ; what is older was perhaps sent again by somebody else.</param>
-    /// <returns>Whether the message is genuine and new.</returns>
-    public static bool IsGenuine(string secret, string id, string time, string signature, ReadOnlySpan<byte> body, DateTimeOffset now, TimeSpan tolerance) =>
-        long.TryParse(time, NumberStyles.None, CultureInfo.InvariantCulture, out long seconds)
-        && seconds <= DateTimeOffset.MaxValue.ToUnixTimeSeconds()
-        && (now - DateTimeOffset.FromUnixTimeSeconds(seconds)).Duration() <= tolerance
-        && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(Sign(secret, id, DateTimeOffset.FromUnixTimeSeconds(seconds), body)), Encoding.UTF8.GetBytes(signature));
 
     /// <summary>The header <c>webhook-signature</c> of Standard Webhooks. Any other secret is its own key.</summary>
     internal static string SignStandard(string secret, string id, DateTimeOffset at, ReadOnlySpan<byte> body)

@@ -76,7 +76,7 @@ internal sealed class JsonRpcTarget : Target
     internal override bool Accepts(byte[] input)
     {
         using PooledBuffer output = new(int.MaxValue);
-        RpcSession session = new(ClientId.Local);
+        RpcSession session = new(ClientId.Of(null));
         _chain.Services.GetRequiredService<JsonRpcServer>().HandleAsync(input, session, output, CancellationToken.None)
             .AsTask().GetAwaiter().GetResult();
         if (output.Length == 0)

@@ -8,9 +8,6 @@ public readonly ref struct CallInfo
     /// <summary>How it came about.</summary>
     public required CallKind Kind { get; init; }
 
-    /// <summary>0 for the call from outside.</summary>
-    public required int Depth { get; init; }
-
     /// <summary>The account that calls.</summary>
     public required Address From { get; init; }
 

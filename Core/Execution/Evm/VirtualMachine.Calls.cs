@@ -196,7 +196,7 @@ public sealed unsafe partial class VirtualMachine
         {
             _tracer.OnEnter(new CallInfo
             {
-                Kind = kind, Depth = caller.Depth + 1, From = caller.Account.Address, To = to, Value = value, Gas = gas,
+                Kind = kind, From = caller.Account.Address, To = to, Value = value, Gas = gas,
                 Input = length == 0 ? default : new ReadOnlySpan<byte>(caller.Memory + offset, (int)length),
             });
             _tracer.OnExit(0, [], isReverted: false, HaltReason.InsufficientBalance);
@@ -227,7 +227,7 @@ public sealed unsafe partial class VirtualMachine
         frame.Output = null;
         _tracer?.OnEnter(new CallInfo
         {
-            Kind = frame.Kind, Depth = frame.Depth, From = frame.Kind == CallKind.DelegateCall ? account.Address : frame.Caller, To = target.Address,
+            Kind = frame.Kind, From = frame.Kind == CallKind.DelegateCall ? account.Address : frame.Caller, To = target.Address,
             Value = frame.Value, Gas = frame.Gas, Input = frame.InputSpan,
         });
         if (!value.IsZero)
@@ -390,7 +390,7 @@ public sealed unsafe partial class VirtualMachine
         frame.Snapshot = _state.TakeSnapshot();
         _tracer?.OnEnter(new CallInfo
         {
-            Kind = frame.Kind, Depth = frame.Depth, From = frame.Caller, To = account.Address, Value = frame.Value, Gas = frame.Gas, Input = initCode,
+            Kind = frame.Kind, From = frame.Caller, To = account.Address, Value = frame.Value, Gas = frame.Gas, Input = initCode,
         });
         if (_state.IsOccupied(account))
         {

@@ -344,7 +344,6 @@ public sealed partial class BlockExecution : IDisposable
             tracer?.OnEnter(new CallInfo
             {
                 Kind = fields.To is null ? CallKind.Create : CallKind.Call,
-                Depth = 0,
                 From = deposit.From,
                 To = fields.To ?? VirtualMachine.ContractAddress(deposit.From, nonce),
                 Value = fields.Value,

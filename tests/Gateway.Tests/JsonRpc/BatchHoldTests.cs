@@ -42,7 +42,7 @@ public sealed class BatchHoldTests
     [Fact]
     public async Task What_follows_a_transaction_waits_after_it()
     {
-        await SendAsync(ClientId.Local, 100, "header", "eth_sendRawTransactionSync", "header", "proof");
+        await SendAsync(ClientId.Of(null), 100, "header", "eth_sendRawTransactionSync", "header", "proof");
         Assert.Equal(["header", "eth_sendRawTransactionSync", "wait", "header", "proof"], _steps);
     }
 

@@ -260,7 +260,7 @@ public sealed class JsonRpcServerTests
         using CancellationTokenSource caller = new();
         using PooledBuffer output = new(1 << 20);
         ValueTask<RpcReply> answer = server.Server.HandleAsync(
-            Encoding.UTF8.GetBytes("""{"id":1,"method":"slow"}"""), new RpcSession(ClientId.Local), output, caller.Token);
+            Encoding.UTF8.GetBytes("""{"id":1,"method":"slow"}"""), new RpcSession(ClientId.Of(null)), output, caller.Token);
         await caller.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await answer);
         Assert.Empty(server.Defects);

@@ -50,7 +50,7 @@ internal sealed class TestServer : IDisposable
     public async Task<(string Text, RpcReply Reply)> SendAsync(ReadOnlyMemory<byte> request, RpcSession? session = null)
     {
         using PooledBuffer output = new(Options.MaxResponseBytes);
-        RpcReply reply = await Server.HandleAsync(request, session ?? new RpcSession(ClientId.Local), output, TestContext.Current.CancellationToken);
+        RpcReply reply = await Server.HandleAsync(request, session ?? new RpcSession(ClientId.Of(null)), output, TestContext.Current.CancellationToken);
         return (Encoding.UTF8.GetString(output.Written.Span), reply);
     }
 

@@ -41,13 +41,20 @@ public sealed partial class WebhookTests
         {
             Assert.Equal(message.Id, message.Body.GetProperty("id").GetString());
             DateTimeOffset now = TimeProvider.System.GetUtcNow();
-            Assert.True(WebhookSignature.IsGenuine(Secret, message.Id, message.Time, message.Signature, message.Raw, now, Tolerance));
-            Assert.False(WebhookSignature.IsGenuine(Secret, message.Id, message.Time, message.Signature, message.Raw, now + (2 * Tolerance), Tolerance));
-            Assert.False(WebhookSignature.IsGenuine(Secret, message.Id, $"{long.Parse(message.Time) + 1}", message.Signature, message.Raw, now, Tolerance));
-            Assert.False(WebhookSignature.IsGenuine(Secret, "another-id", message.Time, message.Signature, message.Raw, now, Tolerance));
-            Assert.False(WebhookSignature.IsGenuine(Secret + "x", message.Id, message.Time, message.Signature, message.Raw, now, Tolerance));
-            Assert.False(WebhookSignature.IsGenuine(Secret, message.Id, message.Time, message.Signature, [.. message.Raw, 32], now, Tolerance));
-            Assert.False(WebhookSignature.IsGenuine(Secret, message.Id, "99999999999999999999", message.Signature, message.Raw, now, Tolerance));
+            Assert.True(IsGenuine(Secret, message.Id, message.Time, message.Raw, now));
+            Assert.False(IsGenuine(Secret, message.Id, message.Time, message.Raw, now + (2 * Tolerance)));
+            Assert.False(IsGenuine(Secret, message.Id, $"{long.Parse(message.Time) + 1}", message.Raw, now));
+            Assert.False(IsGenuine(Secret, "another-id", message.Time, message.Raw, now));
+            Assert.False(IsGenuine(Secret + "x", message.Id, message.Time, message.Raw, now));
+            Assert.False(IsGenuine(Secret, message.Id, message.Time, [.. message.Raw, 32], now));
+            Assert.False(IsGenuine(Secret, message.Id, "99999999999999999999", message.Raw, now));
+
+            // What a receiver does.
+            bool IsGenuine(string secret, string id, string time, ReadOnlySpan<byte> body, DateTimeOffset at) =>
+                long.TryParse(time, out long seconds)
+                && Math.Abs(at.ToUnixTimeSeconds() - seconds) <= Tolerance.TotalSeconds
+                && message.Signature
+                    == WebhookSignature.Sign(secret, id, DateTimeOffset.FromUnixTimeSeconds(seconds), body);
         }
     }
 
