@@ -58,6 +58,17 @@ internal sealed class ProvingAlarms(AlarmRegistry alarms)
             NodeAlarms.ProverFailing, _failing.Observe(l1Block, cause is not null) >= FailingL1Blocks ? cause : null);
     }
 
+    /// <summary>Takes the proven checkpoint that gets no output; null for none. Any thread may call it.</summary>
+    public void ObserveOutput(ulong? missed) => alarms.Update(
+        NodeAlarms.L1DutiesFailed,
+        missed is null
+            ? null
+            : Invariant($"The withdrawals up to checkpoint {missed} wait, because the node cannot prove its state ")
+                + "to the portal: over 250,000 accounts have changed since, or the history no longer has it.",
+        "missed-output",
+        "The output of a later proof has these withdrawals too. If this recurs, the proofs are too far behind the "
+            + "chain: check the provers, and lower Silo:MaxPostDelay.");
+
     private void Observe(FollowerEvent found)
     {
         switch (found)

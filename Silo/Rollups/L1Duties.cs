@@ -81,7 +81,7 @@ public sealed partial class L1Duties : HostedDuties
     [
         new(new DutyKind("prove"), ProveAsync, _l1.Watcher.WaitForPollAsync) { Alarm = NodeAlarms.L1DutiesFailed },
         OnDuty("upkeep", KeepUpAsync),
-        OnDuty("post-outputs", PostOutputAsync),
+        L1Loops.AfterEachPoll("post-outputs", _l1, PostOutputAsync),
 
         // These wait for no turn: a member that is not drawn has none, and may be the only one with the evidence.
         OnDuty("send-evidence", _evidence.StepAsync),
@@ -168,11 +168,14 @@ public sealed partial class L1Duties : HostedDuties
 
     private async Task PostOutputAsync(WatcherView view, CancellationToken cancellationToken)
     {
-        if (_outputs is not null && HasUpkeepTurn(view)
+        if (_outputs is not null && _isDuty() && HasUpkeepTurn(view)
             && await _outputs.TickAsync(view, cancellationToken).ConfigureAwait(false) is var (number, outcome))
         {
             LogOutput(number, outcome.GetType().Name);
         }
+
+        // Also off duty, so that the next proof ends the alarm.
+        _proving.ObserveOutput(_outputs?.FindMissed(view));
     }
 
     private async Task CollectAsync(WatcherView view, CancellationToken cancellationToken)

@@ -38,6 +38,9 @@ public sealed class OutputProposer
     // The last look that left nothing to do, and the newest checkpoint that it had.
     private (CheckpointRecord Record, L1Block Head)? _looked;
 
+    // The newest checkpoint that needs an output, if its state cannot be proven here.
+    private CheckpointRecord? _missed;
+
     /// <summary>Makes one.</summary>
     /// <param name="sender">Who pays.</param>
     /// <param name="portal">The portal of the rollup.</param>
@@ -117,11 +120,16 @@ public sealed class OutputProposer
         }
 
         _newest = drafts.Append(_newest).FirstOrDefault(draft => draft?.Root == newest?.Root);
+        Draft[] due = Array.FindAll(
+            drafts, draft => !(draft.LastBlock <= newest?.Block) && draft.StorageRoot != _newest?.StorageRoot);
+
+        // A state that is too far below the stored one has no proof. The next output has its withdrawals too.
+        _missed = due is [.., { Proof.Value: null } unproven] ? unproven.Record : null;
+        due = Array.FindAll(due, static draft => draft.Proof.Value is not null);
         (ulong, SenderOutcome)? result = null;
-        foreach (Draft draft in drafts.Where(draft => !(draft.LastBlock <= newest?.Block)
-            && draft.Proof.StorageRoot != _newest?.Proof.StorageRoot))
+        foreach (Draft draft in due)
         {
-            Bytes data = PortalCalls.ProposeOutput(draft.Number, draft.Record, draft.Header, draft.Proof.Nodes);
+            Bytes data = PortalCalls.ProposeOutput(draft.Number, draft.Record, draft.Header, draft.Proof.Value!.Nodes);
             SenderOutcome outcome =
                 await _sender.SendAsync(new L1Request(_portal, data), cancellationToken).ConfigureAwait(false);
             result = (draft.Number, outcome);
@@ -132,7 +140,7 @@ public sealed class OutputProposer
             }
 
             // An older proof is given up, since the next output has its withdrawals too. Under a veto none comes.
-            if (draft == last || ContractArtifact.Portal.Explain(error)?.Name == "OutputVetoed")
+            if (draft == due[^1] || ContractArtifact.Portal.Explain(error)?.Name == "OutputVetoed")
             {
                 break;
             }
@@ -147,19 +155,18 @@ public sealed class OutputProposer
         return result;
     }
 
+    /// <summary>The newest proven checkpoint, if the last tick could not prove the withdrawals in its state.</summary>
+    internal ulong? FindMissed(WatcherView view) =>
+        view.State.Proven.Record == _missed ? view.State.Proven.Number : null;
+
     /// <summary>The proven states that have withdrawals, oldest first.</summary>
     private Draft[] ListDrafts(PostedCheckpoint tip)
     {
-        Draft[] proven;
         lock (_gate)
         {
-            proven = [.. _ahead.Values.Where(
-                draft => draft.Number < tip.Number ? _ends.Contains(draft.Number) : draft.Record == tip.Record)];
+            return [.. _ahead.Values.Where(draft => draft.StorageRoot != Keccak256.OfEmptyRlpString
+                && (draft.Number < tip.Number ? _ends.Contains(draft.Number) : draft.Record == tip.Record))];
         }
-
-        // A state that is too far below the disk's head gets no output. The next one has its withdrawals too.
-        return Array.FindAll(
-            proven, static draft => draft.Found.Value is { } proof && proof.StorageRoot != Keccak256.OfEmptyRlpString);
     }
 
     private void LookAhead(Follower follower)
@@ -198,18 +205,24 @@ public sealed class OutputProposer
             return false;
         }
 
-        _ahead[number] = new Draft(number, record, one.Header, proof);
-        return true;
+        try
+        {
+            Hash256 storageRoot = state.FindStorageRoot(Withdrawal.MessagePasser)!.Value;
+            _ahead[number] = new Draft(number, record, one.Header, storageRoot, proof);
+            return true;
+        }
+        catch (StateUnavailableException)
+        {
+            return false;
+        }
     }
 
     /// <summary>What the output of a checkpoint is made of.</summary>
-    private sealed record Draft(ulong Number, CheckpointRecord Record, CheckpointHeader Header, Lazy<AccountProof?> Found)
+    private sealed record Draft(
+        ulong Number, CheckpointRecord Record, CheckpointHeader Header, Hash256 StorageRoot, Lazy<AccountProof?> Proof)
     {
-        public AccountProof Proof => Found.Value!;
-
         public ulong LastBlock => Header.FirstBlock + Header.Chunks - 1;
 
-        public Hash256 Root =>
-            new WithdrawalOutput(0, LastBlock, Header.StateRoot, Proof.StorageRoot, Header.BlockHash).Root;
+        public Hash256 Root => new WithdrawalOutput(0, LastBlock, Header.StateRoot, StorageRoot, Header.BlockHash).Root;
     }
 }

@@ -149,6 +149,19 @@ public sealed class AlarmRulesTests
     }
 
     [Fact]
+    public void A_proven_state_without_an_output_is_an_alarm_with_its_cause_and_remedy()
+    {
+        ProvingAlarms proving = new(_alarms);
+        proving.ObserveOutput(7);
+        Alarm alarm = Assert.Single(_alarms.Active);
+        Assert.Equal("l1-duties-failed", alarm.Kind.Name);
+        Assert.StartsWith("The withdrawals up to checkpoint 7 wait", alarm.Cause, StringComparison.Ordinal);
+        Assert.Contains("a later proof", alarm.Remedy, StringComparison.Ordinal);
+        proving.ObserveOutput(null);
+        Assert.Empty(Active);
+    }
+
+    [Fact]
     public void A_proof_that_cannot_be_sent_for_three_blocks_of_L1_is_an_alarm_with_its_cause()
     {
         ProvingAlarms proving = new(_alarms);

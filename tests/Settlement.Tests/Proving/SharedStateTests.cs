@@ -1,8 +1,11 @@
 using Cloud.Ethereum.Crypto;
+using Cloud.Ethereum.Tries;
 using Cloud.Execution.State;
+using Cloud.L1.Abi;
 using Cloud.L1.Blobs;
 using Cloud.Protocol.Messages;
 using Cloud.Settlement.Following;
+using Cloud.Settlement.Keeping;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;
 using static Cloud.Settlement.Tests.Proving.ProvingScene;
@@ -118,6 +121,64 @@ public sealed class SharedStateTests(Anvil anvil) : IClassFixture<Anvil>
             Assert.Null(follower.Halt);
             scene.PassTurn();
         }
+    }
+
+    [Theory]
+    [InlineData(1, null)]
+    [InlineData(250_001, 1UL)]
+    public async Task A_state_too_far_below_the_stored_one_is_reported_until_the_portal_has_its_output(
+        int changedAccounts, ulong? missed)
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        using ProvingScene scene = await StartAsync(anvil);
+        await scene.PostAsync(scene.Build(0));
+        await scene.ProveBlindlyAsync();
+        StateChanges later = new();
+        for (int i = 0; i < changedAccounts; i++)
+        {
+            later.For(Address.Parse($"{i + 1:x40}")).After = new Account(1, 0, KnownHashes.EmptyCode);
+        }
+
+        Assert.True(scene.Chain.World.TryFlatten(scene.Chain.Layer.TryExtend(later, 2)!, Keccak256.Hash([2])));
+        Address portal = scene.Rollup.Contracts.Addresses[RollupPart.Portal];
+        OutputProposer keeper = new(scene.SenderOf("prover 2"), in portal);
+        Follower follower = scene.Open(2, replica: new StoredReplica(scene.Chain.World)).Follower;
+
+        Assert.Equal(missed is null, await ProposeAsync(keeper, follower));
+        Assert.Equal(missed, keeper.FindMissed(follower.View!));
+
+        // Another installation still has the state in memory.
+        OutputProposer other = new(scene.SenderOf("prover 3"), in portal);
+        Assert.Equal(missed is not null, await ProposeAsync(other, scene.Open(3).Follower));
+        await scene.WaitAsync(600);
+        Assert.False(await ProposeAsync(keeper, follower));
+        Assert.Null(keeper.FindMissed(follower.View!));
+
+        async Task<bool> ProposeAsync(OutputProposer proposer, Follower its)
+        {
+            do
+            {
+                proposer.Learn(its, await its.StepAsync(token));
+            }
+            while (its is { View: null } or { Tip.Posted.Number: 0 });
+
+            return await proposer.TickAsync(its.View, token) is not null;
+        }
+    }
+
+    /// <summary>Has verified and stored every block, so its states come from the history.</summary>
+    private sealed class StoredReplica(WorldState world) : IVerifiedChain
+    {
+        public FollowerOrigin? Origin => null;
+
+        public ulong Height => world.Flattened.BlockNumber;
+
+        public bool Has(ulong number, Hash256 hash) => true;
+
+        public bool HasVerified(ulong number, Hash256 hash) => true;
+
+        public StateLayer? FindState(ulong number, Hash256 hash) =>
+            world.TryGetSnapshot(number, out IStateReader? state) ? (StateLayer?)state : null;
     }
 
     /// <summary>Has what a follower has executed. Its states stay in memory, so that each can be forked.</summary>
