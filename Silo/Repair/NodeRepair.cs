@@ -79,7 +79,7 @@ internal sealed class NodeRepair : IDisposable
             catch (Exception failure) when (DamageOf(failure) is { } damage)
             {
                 string folder = FolderOf(damage.File) ?? throw damage;
-                if (!_log.TryRequest(CauseOf(damage), [folder], _time.GetUtcNow()))
+                if (!_log.TryRequest(CauseOf(damage), folder, _time.GetUtcNow()))
                 {
                     throw TooOften(CauseOf(damage));
                 }
@@ -205,7 +205,7 @@ internal sealed class NodeRepair : IDisposable
             _isOver = true;
             try
             {
-                stop = _log.TryRequest(cause, [folder], _time.GetUtcNow())
+                stop = _log.TryRequest(cause, folder, _time.GetUtcNow())
                     ? new(StorageFault.CorruptFile, _dataFolder, cause, "The node restarts, and repairs this.")
                     : TooOften(cause);
             }

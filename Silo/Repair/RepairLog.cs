@@ -82,9 +82,9 @@ public sealed class RepairLog
 
     internal bool Has(string cause) => _entries.Any(entry => entry.Cause == cause);
 
-    /// <summary>Records that folders are to be rebuilt.</summary>
+    /// <summary>Records that a folder is to be rebuilt.</summary>
     /// <returns>False where there were too many repairs.</returns>
-    internal bool TryRequest(string cause, ImmutableArray<string> folders, DateTimeOffset now)
+    internal bool TryRequest(string cause, string folder, DateTimeOffset now)
     {
         if (_entries.Count(entry => (now - entry.At).Duration() < TimeSpan.FromHours(1)) >= MaxPerHour)
         {
@@ -92,7 +92,7 @@ public sealed class RepairLog
         }
 
         int number = _entries.IsEmpty ? 1 : _entries[^1].Number + 1;
-        Save([.. _entries.TakeLast(KeptEntries - 1), new Entry(number, now, cause, folders, Stage.Due)]);
+        Save([.. _entries.TakeLast(KeptEntries - 1), new Entry(number, now, cause, [folder], Stage.Due)]);
         return true;
     }
 

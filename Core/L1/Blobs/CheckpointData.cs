@@ -109,6 +109,10 @@ public sealed record CheckpointData(CheckpointHeader Header, ImmutableArray<Chun
     /// <inheritdoc/>
     public override int GetHashCode() => Header.GetHashCode();
 
+    /// <summary>The hash of a chunk's block, as its child or the header names it. Decoding has checked both.</summary>
+    internal Hash256 BlockHashAt(int index) =>
+        index + 1 < Chunks.Length ? Chunks[index + 1].Header.Block.ParentHash : Header.BlockHash;
+
     /// <summary>A chunk as it stands in a body.</summary>
     /// <param name="chunk">The chunk.</param>
     /// <returns>RLP.</returns>

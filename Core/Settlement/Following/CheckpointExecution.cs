@@ -45,14 +45,14 @@ internal sealed class CheckpointExecution(
             return misfit;
         }
 
-        int verified = state.CountVerified(data.Chunks);
+        int verified = state.CountVerified(data);
         try
         {
             foreach ((int index, ChunkData chunk) in data.Chunks.Index())
             {
-                if (Add(posted, chunk, index < verified, contract, executed, token) is { } stop)
+                if (Add(posted, chunk, data.BlockHashAt(index), index < verified, contract, executed, token) is { } end)
                 {
-                    return stop;
+                    return end;
                 }
             }
         }
@@ -98,13 +98,13 @@ internal sealed class CheckpointExecution(
     private FollowerEvent? Add(
         PostedCheckpoint posted,
         ChunkData chunk,
+        Hash256 hash,
         bool isVerified,
         RollupState contract,
         Action<VerifiedChunk> executed,
         CancellationToken token)
     {
         BlockHeader block = chunk.Header.Block;
-        Hash256 hash = block.ComputeHash();
         if (state.FindConflict(block.Number, hash) is var (cause, conflict))
         {
             return Diverged(cause, conflict);

@@ -85,8 +85,8 @@ internal sealed class FollowerDisk(WorldState world, FollowerOptions options, Fo
             $"block {number} on disk is {world.FlattenedHash}; the folder belongs to another chain")
         : null;
 
-    public override int CountVerified(ImmutableArray<ChunkData> chunks) =>
-        chunks.TakeWhile(chunk => IsOnDisk(chunk.Header.Block.Number)).Count();
+    public override int CountVerified(CheckpointData data) =>
+        data.Chunks.TakeWhile(chunk => IsOnDisk(chunk.Header.Block.Number)).Count();
 
     public override StateLayer? FindState(ulong number, Hash256 hash) =>
         world.FlattenedHash == hash ? world.Flattened : null;

@@ -59,7 +59,7 @@ internal abstract class FollowerState(FollowerBookmarks? bookmarks)
     public virtual (HaltCause Cause, string Reason)? FindConflict(ulong number, Hash256 hash) => null;
 
     /// <summary>How many of a checkpoint's first blocks were executed before, and need not be again.</summary>
-    public abstract int CountVerified(ImmutableArray<ChunkData> chunks);
+    public abstract int CountVerified(CheckpointData data);
 
     /// <summary>The state after a block; null if it is not at hand.</summary>
     public abstract StateLayer? FindState(ulong number, Hash256 hash);

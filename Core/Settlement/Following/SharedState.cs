@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cloud.Execution.State;
 using Cloud.L1.Blobs;
 
@@ -55,9 +54,9 @@ internal sealed class SharedState(IVerifiedChain replica, FollowerBookmarks book
     }
 
     /// <summary>All or none, because the limits of a slot count the gas of all its chunks.</summary>
-    public override int CountVerified(ImmutableArray<ChunkData> chunks) =>
-        chunks.All(chunk => replica.HasVerified(chunk.Header.Block.Number, chunk.Header.Block.ComputeHash()))
-            ? chunks.Length
+    public override int CountVerified(CheckpointData data) =>
+        data.Chunks.Index().All(one => replica.HasVerified(one.Item.Header.Block.Number, data.BlockHashAt(one.Index)))
+            ? data.Chunks.Length
             : 0;
 
     public override StateLayer? FindState(ulong number, Hash256 hash) => replica.FindState(number, hash);

@@ -123,7 +123,7 @@ public sealed partial class FleetTests
         RepairLog log = new(folder);
         Assert.Null(await guest.RefuseUnreportedAsync(_token));
 
-        Assert.True(log.TryRequest("A file is damaged.", [ReplicaFolder.Name], DateTimeOffset.UnixEpoch));
+        Assert.True(log.TryRequest("A file is damaged.", ReplicaFolder.Name, DateTimeOffset.UnixEpoch));
         Assert.NotNull(await guest.RefuseUnreportedAsync(_token));
         log.SetAside(DateTimeOffset.UnixEpoch, static _ => { });
         log.Finish(DateTimeOffset.UnixEpoch, judgedFrom: 5);
