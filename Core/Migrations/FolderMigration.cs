@@ -34,6 +34,7 @@ internal sealed class FolderMigration(string folder, Action<string>? say = null)
         new VotesStep(),
         new TransactionIndexStep(),
         new InboxStep(),
+        new PostingsStep(),
         new JournalStep(),
         new FollowerStep(),
     ];

@@ -55,7 +55,8 @@ internal sealed class SettlementBook : IDisposable
         StakeLog = services.GetService<StakeLog>();
         if (_l1 is not null)
         {
-            _costs = new L1CostReader(_l1.Watcher.Client, services.GetRequiredService<ReplicaNode>().Genesis.Rollup);
+            Address rollup = services.GetRequiredService<ReplicaNode>().Genesis.Rollup;
+            _costs = new L1CostReader(_l1.Watcher.Client, rollup) { Watcher = _l1.Watcher };
             _l1.Alarmed += Note;
             _l1.Failed += failure => Volatile.Write(ref _failure, failure);
         }

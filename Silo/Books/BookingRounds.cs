@@ -38,7 +38,7 @@ internal sealed class BookingRounds
         (_l1, _store, _balances, _own) = (l1, store, balances, own);
         _treasury = VaultContract.TreasuryOf(replica.Genesis);
         _areRepaymentsDue = _treasury is not null;
-        L1CostReader costs = new(l1.Watcher.Client, replica.Genesis.Rollup);
+        L1CostReader costs = new(l1.Watcher.Client, replica.Genesis.Rollup) { Watcher = l1.Watcher };
         _payments = new FinalPayments(l1.Watcher.Client, costs);
         _checkpoints = new FinalCheckpoints(replica, l1.Watcher, costs, own);
     }

@@ -18,6 +18,9 @@ public sealed class L1CostReader(IL1Client client, Address rollup)
     private BlobSchedule? _schedule;
     private ulong _scheduleUntil;
 
+    /// <summary>Knows the parts of a posting whose calldata hides them; null for none.</summary>
+    public StoredWatcher? Watcher { get; init; }
+
     /// <summary>The cost of a transaction.</summary>
     /// <param name="receipt">Its receipt.</param>
     /// <param name="block">Its block.</param>
@@ -64,20 +67,17 @@ public sealed class L1CostReader(IL1Client client, Address rollup)
         ArgumentNullException.ThrowIfNull(posted);
         (L1Receipt Receipt, L1Cost Cost) own =
             await ReadMinedAsync(posted.Transaction, cancellationToken).ConfigureAwait(false);
-        L1TransactionData? transaction =
-            await client.GetTransactionAsync(posted.Transaction, posted.Block.Hash, cancellationToken)
-                .ConfigureAwait(false);
+        PostingRecord? posting = Watcher?.FindPosting(posted)
+            ?? await PostingRecord.FetchAsync(client, posted, cancellationToken).ConfigureAwait(false);
         ImmutableArray<ulong> numbers = [.. own.Receipt.Logs.Where(log => log.Address == rollup)
             .Select(RollupEvent.Read).OfType<RollupEvent.CheckpointProposed>().Select(static one => one.Number)];
-        if (transaction is null || own.Receipt.BlockHash != posted.Block.Hash || !numbers.Contains(posted.Number))
+        if (posting is null || own.Receipt.BlockHash != posted.Block.Hash || !numbers.Contains(posted.Number))
         {
             throw new L1Exception(Missing(posted.Transaction));
         }
 
-        ImmutableArray<ImmutableArray<Hash256>> parts =
-            PostedBlobs.PartsOf(transaction, posted.Record.BlobsHash) ?? [];
         ImmutableArray<L1Log> ahead =
-            await PostedBlobs.FindAsync(client, rollup, posted, parts, cancellationToken).ConfigureAwait(false);
+            await PostedBlobs.FindAsync(client, rollup, posted, posting.Ahead, cancellationToken).ConfigureAwait(false);
 
         L1Cost whole = own.Cost;
         foreach (Hash256 part in ahead.Select(static log => log.TransactionHash).Distinct())
@@ -86,7 +86,7 @@ public sealed class L1CostReader(IL1Client client, Address rollup)
             whole = whole.Add(own.Cost);
         }
 
-        return new PostingCost(whole, numbers, [.. transaction.BlobHashes, .. parts.SelectMany(static part => part)]);
+        return new PostingCost(whole, numbers, posting.BlobHashes);
     }
 
     private static L1Failure.Unavailable Missing(Hash256 transaction) =>

@@ -219,9 +219,8 @@ public sealed partial class RollupL1
     {
         // A proof vouches only for the checkpoint that stayed under its number.
         if (posted.Number <= View?.State.Proven.Number && !IsDropped(posted)
-            && await _watcher.Client.GetTransactionAsync(posted.Transaction, posted.Block.Hash, cancellationToken)
-                .OrDefaultAsync().ConfigureAwait(false) is { } transaction
-            && HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash) is { } proven)
+            && await _watcher.ReadPostingAsync(posted, cancellationToken).ConfigureAwait(false)
+                is { Header: { } proven })
         {
             return new CheckpointReading.Attested(proven);
         }

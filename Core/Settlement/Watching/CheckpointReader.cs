@@ -25,7 +25,7 @@ public sealed partial class CheckpointReader(IL1Client client, IBlobSource blobs
     // The checkpoints of a batch are read one after the other, and its blobs are fetched and decompressed once.
     private volatile OpenBatch? _batch;
 
-    /// <summary>Makes a reader that stores in a watcher what the calldata of a posting does not show.</summary>
+    /// <summary>Makes a reader that uses a watcher's postings, and adds what their calldata hides.</summary>
     /// <param name="watcher">L1.</param>
     /// <param name="blobs">Where blobs are read.</param>
     /// <param name="domains">The rollup.</param>
@@ -60,7 +60,7 @@ public sealed partial class CheckpointReader(IL1Client client, IBlobSource blobs
     {
         ArgumentNullException.ThrowIfNull(posted);
         if (posted.Record.IsInsideBatch && _batch is { } batch && batch.Mark == posted.Record.BlobsHash
-            && batch.Posting.Transaction.Hash == posted.Transaction)
+            && batch.Transaction == posted.Transaction)
         {
             CheckpointReading picked = await BackgroundWork
                 .RunAsync(() => Pick(posted, batch.Posting, batch.Body, null), cancellationToken).ConfigureAwait(false);
@@ -109,38 +109,43 @@ public sealed partial class CheckpointReader(IL1Client client, IBlobSource blobs
         return await OrMendedAsync(reading, posted, posting, blobs[0], cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>The transaction that posted a checkpoint, with the hashes of all its blobs, and the blobs; or why they cannot be had.</summary>
+    /// <summary>The posting of a checkpoint and its blobs; or why they cannot be had.</summary>
     private async Task<(PostingRecord? Posting, ImmutableArray<Bytes> Blobs, string? Problem)> ReadDataAsync(PostedCheckpoint posted, CancellationToken cancellationToken)
     {
-        L1TransactionData transaction;
-        ImmutableArray<Hash256> parts;
+        PostingRecord posting;
         try
         {
-            transaction = await client.GetTransactionAsync(posted.Transaction, posted.Block.Hash, cancellationToken)
-                .ConfigureAwait(false)
-                ?? throw new L1Exception(new L1Failure.Unavailable(
-                    $"L1 does not know the transaction {posted.Transaction} of a block that it has. "
-                    + "Name another endpoint (--l1)."));
-            parts = await _parts.FindAsync(posted, transaction, cancellationToken).ConfigureAwait(false);
+            posting = _watcher?.FindPosting(posted)
+                ?? await FetchAsync(posted, cancellationToken).ConfigureAwait(false);
         }
         catch (L1Exception exception)
         {
             return (null, [], exception.Message);
         }
 
-        PostingRecord posting = new(transaction, parts);
-        if (parts.Length >= BlobFrame.MaxBlobs)
-        {
-            string named = $"{posting.BlobHashes.Length} blobs are named, and a checkpoint has at most {BlobFrame.MaxBlobs}";
-            (posting, parts) = (posting with { Fault = new BlobRefusal.NotBlobs(named) }, []);
-        }
-
-        BlobReading reading =
-            await ReadBlobsAsync(posted, transaction.BlobHashes, parts, cancellationToken).ConfigureAwait(false);
+        ImmutableArray<Hash256> ahead = FaultOf(posting) is null ? posting.Ahead : [];
+        BlobReading reading = await ReadBlobsAsync(posted, posting.Own, ahead, cancellationToken).ConfigureAwait(false);
         return reading is BlobReading.Found all
             ? (posting, all.Blobs, null)
             : (null, [], ((BlobReading.Unavailable)reading).Message);
     }
+
+    /// <summary>Reads from L1 a posting that is not stored, with all its blobs.</summary>
+    private async Task<PostingRecord> FetchAsync(PostedCheckpoint posted, CancellationToken token)
+    {
+        L1TransactionData sent =
+            await client.GetTransactionAsync(posted.Transaction, posted.Block.Hash, token).ConfigureAwait(false)
+            ?? throw new L1Exception(new L1Failure.Unavailable(
+                $"L1 does not know the transaction {posted.Transaction} of a block that it has. "
+                + "Name another endpoint (--l1)."));
+        ImmutableArray<Hash256> ahead = await _parts.FindAsync(posted, sent, token).ConfigureAwait(false);
+        return PostingRecord.Of(posted, sent) with { Ahead = ahead };
+    }
+
+    /// <summary>Why no reader can ever have a posting's blobs, so that only its own are read; or null.</summary>
+    private static BlobRefusal.NotBlobs? FaultOf(PostingRecord posting) => posting.Ahead.Length >= BlobFrame.MaxBlobs
+        ? new($"{posting.BlobHashes.Length} blobs are named, and a checkpoint has at most {BlobFrame.MaxBlobs}")
+        : null;
 
     /// <summary>Reads the blobs of a posting's transaction, and then those that were posted ahead of it.</summary>
     private async Task<BlobReading> ReadBlobsAsync(
@@ -216,17 +221,17 @@ public sealed partial class CheckpointReader(IL1Client client, IBlobSource blobs
         if (AttestationCheck.Find(domains, committee, posted.Record, first) is { } fault)
         {
             Accusation accusation = AttestationCheck.Accuse(fault, posted.Number, posted.Record, parent.Record, posting.BlobHashes, committee, first);
-            return new CheckpointReading.Invalid(fault, accusation, posting.FindHeader(posted.Record));
+            return new CheckpointReading.Invalid(fault, accusation, posting.Header);
         }
 
         // Older contracts take no batch, and their older readers do not know its frame.
         if (!parent.Record.IsInsideBatch && BlobFrame.IsBatch(first))
         {
             return new CheckpointReading.Unreadable(
-                new BlobRefusal.BadFrame("of a batch, not of one checkpoint"), posting.FindHeader(posted.Record));
+                new BlobRefusal.BadFrame("of a batch, not of one checkpoint"), posting.Header);
         }
 
-        if (wantsChunks || posting.Fault is not null || posting.FindHeader(posted.Record) is not { } header)
+        if (wantsChunks || FaultOf(posting) is not null || posting.Header is not { } header)
         {
             return Read(posted, posting, blobs);
         }
@@ -238,18 +243,21 @@ public sealed partial class CheckpointReader(IL1Client client, IBlobSource blobs
     private CheckpointReading Read(PostedCheckpoint posted, PostingRecord posting, ImmutableArray<Bytes> blobs)
     {
         CheckpointRecord record = posted.Record;
-        if (posting.Fault is { } fault)
+        if (FaultOf(posting) is { } fault)
         {
-            return new CheckpointReading.Unreadable(fault, posting.FindHeader(record));
+            return new CheckpointReading.Unreadable(fault, posting.Header);
         }
 
         if (!BlobFrame.Decode(blobs).TryGet(out BlobFrame? frame, out BlobRefusal? reason)
             || !OpenedBody.Open(frame).TryGet(out OpenedBody? body, out reason))
         {
-            return new CheckpointReading.Unreadable(reason, posting.FindHeader(record));
+            return new CheckpointReading.Unreadable(reason, posting.Header);
         }
 
-        _batch = record.IsInsideBatch ? new OpenBatch(record.BlobsHash, posting, body) : null;
+        // The others of the batch share its blobs, and not its header.
+        _batch = record.IsInsideBatch
+            ? new OpenBatch(posted.Transaction, record.BlobsHash, posting with { Header = null }, body)
+            : null;
         return Pick(posted, posting, body, record.IsInsideBatch ? null : frame.Attestations);
     }
 
@@ -260,20 +268,25 @@ public sealed partial class CheckpointReader(IL1Client client, IBlobSource blobs
         if (!body.Find(record.PayloadHash, record.Slot, isLast: !record.IsInsideBatch)
             .TryGet(out CheckpointData? data, out BlobRefusal? reason))
         {
-            return new CheckpointReading.Unreadable(reason, posting.FindHeader(record));
+            return new CheckpointReading.Unreadable(reason, posting.Header);
         }
 
         Complete(posted, posting, data.Header);
         return new CheckpointReading.Readable(data) { Attestations = attestations };
     }
 
-    private void Complete(PostedCheckpoint posted, PostingRecord posting, CheckpointHeader header)
-    {
-        if (_watcher is not null)
+    /// <summary>Stores what the calldata has hidden, for proofs, costs, snapshots and the archive of events.</summary>
+    private void Complete(PostedCheckpoint posted, PostingRecord posting, CheckpointHeader header) =>
+        _ = _watcher?.Find(log =>
         {
-            posting.Complete(_watcher, posted, header);
-        }
-    }
+            if (log.FindPosting(posted)?.Parents.Contains(header.Parent) != true
+                && log.FindBlock(posted.Block.Hash) is not null)
+            {
+                log.Add(new PostingRecord(PostingRecord.IdOf(posted), posting.Own, posting.Ahead, header, []));
+            }
 
-    private sealed record OpenBatch(Hash256 Mark, PostingRecord Posting, OpenedBody Body);
+            return log;
+        });
+
+    private sealed record OpenBatch(Hash256 Transaction, Hash256 Mark, PostingRecord Posting, OpenedBody Body);
 }

@@ -47,9 +47,8 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
             throw new L1Exception(new L1Failure.Unavailable($"L1 does not give the event of checkpoint {number}."));
         }
 
-        List<L1TransactionData> transactions =
-            await watcher.FetchTransactionsAsync(part.Checkpoints, token).ConfigureAwait(false);
-        return Store(part with { Transactions = [.. transactions] }, stayed, gap);
+        List<PostingRecord> postings = await watcher.FetchPostingsAsync(part.Checkpoints, token).ConfigureAwait(false);
+        return Store(part with { Postings = [.. postings] }, stayed, gap);
     }
 
     private async Task<bool> ReadArchiveAsync(
@@ -61,7 +60,7 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
             return true;
         }
 
-        List<Hash256> parents = await FindParentAsync(gap, origin, token).ConfigureAwait(false);
+        ImmutableArray<Hash256> parents = await FindParentAsync(gap, origin, token).ConfigureAwait(false);
 
         LogPart part;
         try
@@ -93,9 +92,10 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
             throw Refusal($"gives an old block the hash of L1 block {newer.Header.Number}");
         }
 
-        return LogPartCheck.FindFault(part, stayed, origin, parents) is { } fault
+        part = LogPartCheck.FindFault(part, stayed, origin, parents) is { } fault
             ? throw Refusal(fault)
-            : Store(part, stayed, gap);
+            : part with { Postings = [.. part.Postings, .. PostingRecord.AllIn(part.Transactions, stayed)] };
+        return Store(part, stayed, gap);
 
         L1Exception Refusal(string what) => new(new L1Failure.Unavailable(
             $"In the store of snapshots, {LogArchive.NameOf(gap.Below - 1, watcher.Options)} {what}. "
@@ -103,7 +103,7 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
     }
 
     /// <summary>The hash of the gap's last checkpoint, from the header above it; none if the origin has it.</summary>
-    private async Task<List<Hash256>> FindParentAsync(
+    private async Task<ImmutableArray<Hash256>> FindParentAsync(
         LogGap gap, RollupState origin, CancellationToken token)
     {
         if (origin.At(gap.Checkpoint) is not null)
@@ -114,9 +114,7 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
         ulong number = gap.Checkpoint + 1;
         PostedCheckpoint? child = watcher.Find(log => log.FindCheckpoint(number));
         if (child is not null
-            && await watcher.Client.GetTransactionAsync(child.Transaction, child.Block.Hash, token)
-                .OrDefaultAsync().ConfigureAwait(false) is { } transaction
-            && child.FindParents(transaction) is { Count: > 0 } parents)
+            && await watcher.ReadPostingAsync(child, token).ConfigureAwait(false) is { Parents: [_, ..] parents })
         {
             return parents;
         }

@@ -12,18 +12,9 @@ public static class HeaderSearch
     // One hash for each place that could begin a list; longer calldata is somebody's attempt to waste time.
     private const int MaxInput = 1 << 17;
 
-    /// <summary>Searches what a watcher has stored, which has the header even if the calldata hides it.</summary>
-    /// <param name="watcher">The watcher of a node that has read the checkpoint.</param>
-    /// <param name="posted">The checkpoint.</param>
-    /// <returns>The header; null where it is not there.</returns>
-    public static CheckpointHeader? FindStored(StoredWatcher watcher, PostedCheckpoint posted)
-    {
-        ArgumentNullException.ThrowIfNull(watcher);
-        ArgumentNullException.ThrowIfNull(posted);
-        return watcher.Find(log => log.FindTransaction(posted.Transaction, posted.Block.Number)) is { } stored
-            ? Find(stored.Input.Span, posted.Record.PayloadHash)
-            : null;
-    }
+    /// <summary>The header that a watcher has stored, even if the calldata hides it; null for none.</summary>
+    internal static CheckpointHeader? FindStored(StoredWatcher watcher, PostedCheckpoint posted) =>
+        watcher.FindPosting(posted)?.Header;
 
     /// <summary>Searches for the list whose Keccak-256 is the payload hash.</summary>
     /// <param name="input">Any calldata.</param>

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Cloud.L1.Client;
 using Cloud.Settlement.BlobStores;
 using static System.FormattableString;
 
@@ -45,11 +44,11 @@ public sealed class LogArchive(INamedStore store)
                 return false;
             }
 
-            HashSet<Hash256> known = [.. part.Transactions.Select(static one => one.Hash)];
-            List<L1TransactionData> fetched = await watcher.FetchTransactionsAsync(
-                part.Checkpoints.Where(posted => known.Add(posted.Transaction)), cancellationToken)
+            HashSet<Hash256> known = [.. part.Postings.Select(static one => one.Id)];
+            List<PostingRecord> fetched = await watcher.FetchPostingsAsync(
+                part.Checkpoints.Where(posted => known.Add(PostingRecord.IdOf(posted))), cancellationToken)
                 .ConfigureAwait(false);
-            byte[] file = (part with { Transactions = [.. part.Transactions, .. fetched] }).Encode(options);
+            byte[] file = (part with { Postings = [.. part.Postings, .. fetched] }).Encode(options);
             if (file.Length > MaxPartLength)
             {
                 throw new IOException(Invariant($"{NameOf(from, options)} would exceed {MaxPartLength >> 20} MiB."));

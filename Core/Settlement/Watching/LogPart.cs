@@ -9,11 +9,17 @@ namespace Cloud.Settlement.Watching;
 /// <param name="From">Height of the first L1 block of the range.</param>
 /// <param name="End">Height of the first one after it.</param>
 /// <param name="Blocks">Its blocks with logs, oldest first.</param>
-/// <param name="Transactions">The transactions that posted their checkpoints.</param>
+/// <param name="Postings">The records of their checkpoints.</param>
 internal sealed record LogPart(
-    ulong From, ulong End, ImmutableArray<LoggedBlock> Blocks, ImmutableArray<L1TransactionData> Transactions)
+    ulong From, ulong End, ImmutableArray<LoggedBlock> Blocks, ImmutableArray<PostingRecord> Postings)
 {
-    private const string Format = "preconf-cloud log 1";
+    private const string Format = "preconf-cloud log 2";
+
+    // No migration reaches an archive or a peer, and a full part is never written again.
+    private const string FormatWithTransactions = "preconf-cloud log 1";
+
+    /// <summary>What an earlier release's file has instead of postings. Searching it costs, so that waits.</summary>
+    public ImmutableArray<L1TransactionData> Transactions { get; private init; } = [];
 
     public IEnumerable<PostedCheckpoint> Checkpoints =>
         Blocks.SelectMany(static block => PostedCheckpoint.In(block.Header, block.Logs));
@@ -51,14 +57,15 @@ internal sealed record LogPart(
             // An ordinal counts from where one node's log begins.
             writer.WriteList(
                 Blocks, static (fields, block) => fields.WriteData(WatchCodec.Encode(block with { Ordinal = 0 })));
-            writer.WriteList(Transactions, static (fields, one) => fields.WriteData(WatchCodec.Encode(one)));
+            writer.WriteList(Postings, static (fields, one) => fields.WriteData(WatchCodec.Encode(one)));
         });
         return [.. body, .. SHA256.HashData(body)];
     }
 
     private static LogPart Read(BinaryReader reader, WatcherOptions options)
     {
-        if (reader.ReadString() != Format)
+        string format = reader.ReadString();
+        if (format is not (Format or FormatWithTransactions))
         {
             throw new InvalidDataException("is of another version");
         }
@@ -72,7 +79,11 @@ internal sealed record LogPart(
             reader.ReadUInt64(),
             reader.ReadUInt64(),
             reader.ReadList(static fields => WatchCodec.DecodeBlock(fields.ReadData())),
-            reader.ReadList(static fields => WatchCodec.DecodeTransaction(fields.ReadData())));
+            []);
+        ImmutableArray<byte[]> records = reader.ReadList(RecordFields.ReadData);
+        part = format == Format
+            ? part with { Postings = [.. records.Select(WatchCodec.DecodePosting)] }
+            : part with { Transactions = [.. records.Select(WatchCodec.DecodeTransaction)] };
         ulong next = part.From;
         foreach ((L1Block header, ImmutableArray<L1Log> logs, _) in part.Blocks)
         {

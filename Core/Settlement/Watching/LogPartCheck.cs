@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 
@@ -16,8 +17,9 @@ internal static class LogPartCheck
     /// <param name="parents">What the checkpoint above them names as its parent, unless the origin has them.</param>
     /// <returns>The rest of a sentence about the file; null for no fault.</returns>
     public static string? FindFault(
-        LogPart part, List<PostedCheckpoint> stayed, RollupState origin, List<Hash256> parents)
+        LogPart part, List<PostedCheckpoint> stayed, RollupState origin, ImmutableArray<Hash256> parents)
     {
+        ILookup<Hash256, PostingRecord> postings = part.Postings.ToLookup(static one => one.Id);
         ILookup<Hash256, L1TransactionData> transactions = part.Transactions.ToLookup(static one => one.Hash);
         foreach (PostedCheckpoint posted in stayed)
         {
@@ -26,18 +28,19 @@ internal static class LogPartCheck
                 return $"has another checkpoint {posted.Number} than the one that L1 has proven";
             }
 
-            if (transactions[posted.Transaction].ToArray() is not [var transaction] || !posted.IsPostedBy(transaction))
+            IEnumerable<PostingRecord> found = postings[PostingRecord.IdOf(posted)]
+                .Concat(transactions[posted.Transaction].Select(sent => PostingRecord.Of(posted, sent)));
+            if (found.Take(2).ToArray() is not [var posting] || !posting.Fits(posted))
             {
                 return $"lacks the transaction that posted checkpoint {posted.Number}";
             }
 
-            if (HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash) is { } header
-                && header.Slot != posted.Record.Slot)
+            if (posting.Header is { } header && header.Slot != posted.Record.Slot)
             {
                 return $"has another slot for checkpoint {posted.Number} than its header";
             }
 
-            parents = posted.FindParents(transaction);
+            parents = posting.Parents;
         }
 
         // Such a proof would take the place of the one that L1 has.

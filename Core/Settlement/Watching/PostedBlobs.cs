@@ -32,9 +32,8 @@ public static class PostedBlobs
     /// <summary>The blobs that are posted ahead of a checkpoint. Total: any calldata gives a list or none.</summary>
     /// <param name="transaction">The transaction that posted the checkpoint, through whatever contract the call went.</param>
     /// <param name="blobsHash">What the contract has: the hash of all versioned hashes.</param>
-    /// <returns>Versioned hashes, those of a transaction in one item; none where its own blobs are all; null where the transaction does not show them.</returns>
-    /// <remarks>The hash vouches for their order, but not for the places at which the calldata cuts them.</remarks>
-    public static ImmutableArray<ImmutableArray<Hash256>>? PartsOf(L1TransactionData transaction, in Hash256 blobsHash)
+    /// <returns>Versioned hashes; none if its own blobs are all; null if the calldata does not show them.</returns>
+    public static ImmutableArray<Hash256>? AheadOf(L1TransactionData transaction, in Hash256 blobsHash)
     {
         ArgumentNullException.ThrowIfNull(transaction);
         Hash256 ownHash = CheckpointRecord.HashOfBlobs(transaction.BlobHashes.AsSpan());
@@ -47,45 +46,40 @@ public static class PostedBlobs
         ReadOnlySpan<byte> own = MemoryMarshal.AsBytes(transaction.BlobHashes.AsSpan());
         ReadOnlySpan<byte> rest = transaction.Input.Span;
         ArrayBufferWriter<byte> list = new();
-        List<int> ends = [];
         int room = MaxBytes;
         for (int calls = 0; calls < MaxCalls && rest.IndexOf(selector) is >= 0 and var at; calls++)
         {
             rest = rest[(at + selector.Length)..];
             list.ResetWrittenCount();
             list.Write(own);
-            ends.Clear();
-            if (TryAppendParts(rest, list, ends, ref room) && Keccak256.Hash(list.WrittenSpan) == blobsHash)
+            if (TryAppendParts(rest, list, ref room) && Keccak256.Hash(list.WrittenSpan) == blobsHash)
             {
                 // In slot 0 the contract takes any bytes. A rest counts as one more blob, which nobody has posted.
                 Hash256[] ahead = new Hash256[(list.WrittenCount - own.Length + Word - 1) / Word];
                 list.WrittenSpan[own.Length..].CopyTo(MemoryMarshal.AsBytes(ahead.AsSpan()));
-                int start = own.Length;
-                int[] cuts = [0, .. ends.Select(end => (end - start + Word - 1) / Word)];
-                return [.. cuts.Zip(cuts.Skip(1), (from, to) => ImmutableArray.Create(ahead, from, to - from))];
+                return [.. ahead];
             }
         }
 
         return null;
     }
 
-    /// <summary>The same as one list; null where only <see cref="PartSearch"/> can find it.</summary>
-    internal static ImmutableArray<Hash256>? AheadOf(L1TransactionData transaction, in Hash256 blobsHash) =>
-        PartsOf(transaction, blobsHash)?.SelectMany(static part => part).ToImmutableArray();
-
     /// <summary>Finds the transactions that posted blobs ahead of a checkpoint.</summary>
     /// <param name="client">L1.</param>
     /// <param name="rollup">The contract.</param>
     /// <param name="posted">The checkpoint.</param>
-    /// <param name="parts">What <see cref="PartsOf"/> gave.</param>
+    /// <param name="ahead">What <see cref="AheadOf"/> gave.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The contract's event of each such transaction; or what went wrong.</returns>
     public static async Task<ImmutableArray<L1Log>> FindAsync(
-        IL1Client client, Address rollup, PostedCheckpoint posted, ImmutableArray<ImmutableArray<Hash256>> parts, CancellationToken cancellationToken = default)
+        IL1Client client,
+        Address rollup,
+        PostedCheckpoint posted,
+        ImmutableArray<Hash256> ahead,
+        CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(posted);
-        ImmutableArray<Hash256> ahead = [.. parts.SelectMany(static part => part)];
 
         // The contract takes parts that were never posted in slot 0, and those have no transaction.
         bool mayLackEvents = posted.Record.Slot == 0 || ahead.Length >= BlobFrame.MaxBlobs;
@@ -150,8 +144,7 @@ public static class PostedBlobs
     }
 
     /// <summary>Appends the parts in the arguments of a call; false where they are none, or there is no room.</summary>
-    private static bool TryAppendParts(
-        ReadOnlySpan<byte> arguments, ArrayBufferWriter<byte> list, List<int> ends, ref int room)
+    private static bool TryAppendParts(ReadOnlySpan<byte> arguments, ArrayBufferWriter<byte> list, ref int room)
     {
         if (!TryReadLength(arguments, PartsArgument * Word, out int start)
             || !TryReadLength(arguments, start, out int count))
@@ -171,7 +164,6 @@ public static class PostedBlobs
 
             room -= length + Word;
             list.Write(arguments.Slice(items + offset + Word, length));
-            ends.Add(list.WrittenCount);
         }
 
         return true;

@@ -23,15 +23,4 @@ public sealed record PostedCheckpoint(ulong Number, CheckpointRecord Record, L1B
             }
         }
     }
-
-    /// <summary>Whether an endpoint's answer has the blob hashes and the header that the contract saw.</summary>
-    internal bool IsPostedBy(L1TransactionData transaction) =>
-        transaction.Hash == Transaction
-        && PostedBlobs.PartsOf(transaction, Record.BlobsHash) is not null
-        && FindParents(transaction).Count > 0;
-
-    /// <summary>The parents that the calldata names. Inside a batch only the blobs have the header.</summary>
-    internal List<Hash256> FindParents(L1TransactionData transaction) => Record.IsInsideBatch
-        ? BatchCalls.FindParents(transaction.Input.Span, Record)
-        : HeaderSearch.Find(transaction.Input.Span, Record.PayloadHash) is { } header ? [header.Parent] : [];
 }

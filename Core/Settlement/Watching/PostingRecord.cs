@@ -1,66 +1,68 @@
 using System.Collections.Immutable;
-using Cloud.L1.Blobs;
+using Cloud.Ethereum.Crypto;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 
 namespace Cloud.Settlement.Watching;
 
-/// <summary>Makes the stored calldata of a posting show what a direct call shows: header, parent and blobs.</summary>
-/// <remarks>
-/// Proofs, costs, snapshots and the archive of events search the stored calldata for these, and check them by their
-/// hashes. So a call that went through another contract is made up for here, once, and for all of them.
-/// </remarks>
-/// <param name="Transaction">The transaction as L1 gives it.</param>
-/// <param name="Parts">The blobs that were posted ahead of it.</param>
-internal sealed record PostingRecord(L1TransactionData Transaction, ImmutableArray<Hash256> Parts)
+/// <summary>What a checkpoint's event lacks: its blobs and its header. A watcher stores one for each posting.</summary>
+/// <remarks>They come from the calldata. If a call through another contract hides them, a reader adds them.</remarks>
+/// <param name="Id">See <see cref="IdOf"/>.</param>
+/// <param name="Own">The versioned hashes of the transaction's own blobs.</param>
+/// <param name="Ahead">Those of the blobs that were posted ahead of it.</param>
+/// <param name="Header">Null if it is not known. Inside a batch only the blobs have it.</param>
+/// <param name="Listed">The parents that a batch's calldata lists for it, of which decoys make several.</param>
+internal sealed record PostingRecord(
+    Hash256 Id,
+    ImmutableArray<Hash256> Own,
+    ImmutableArray<Hash256> Ahead,
+    CheckpointHeader? Header,
+    ImmutableArray<Hash256> Listed)
 {
     /// <summary>The versioned hashes of all blobs, in order.</summary>
-    internal ImmutableArray<Hash256> BlobHashes => [.. Transaction.BlobHashes, .. Parts];
+    public ImmutableArray<Hash256> BlobHashes => [.. Own, .. Ahead];
 
-    /// <summary>Why no reader can ever have its blobs, of which only the transaction's own were read.</summary>
-    internal BlobRefusal? Fault { get; init; }
+    /// <summary>The hashes that its parent can have; none if that is not known.</summary>
+    public ImmutableArray<Hash256> Parents => Header is { } header ? [header.Parent] : Listed;
 
-    /// <summary>The header of a checkpoint; null where the calldata does not show it.</summary>
-    internal CheckpointHeader? FindHeader(CheckpointRecord record) =>
-        HeaderSearch.Find(Transaction.Input.Span, record.PayloadHash);
+    /// <summary>A transaction can post several checkpoints, and a checkpoint can be posted again.</summary>
+    public static Hash256 IdOf(PostedCheckpoint posted) => Keccak256.Hash(
+        [.. posted.Transaction.ToArray(), .. posted.Record.Hash().ToArray()]);
 
-    /// <summary>Adds to the stored transaction what it does not show of a checkpoint.</summary>
-    internal void Complete(StoredWatcher watcher, PostedCheckpoint posted, CheckpointHeader header)
+    /// <summary>As much as a transaction shows of a checkpoint.</summary>
+    public static PostingRecord Of(PostedCheckpoint posted, L1TransactionData sent)
     {
-        if (Shows(Transaction))
-        {
-            return;
-        }
-
-        _ = watcher.Find(log =>
-        {
-            L1TransactionData stored = log.FindTransaction(posted.Transaction, posted.Block.Number) ?? Transaction;
-            if (log.FindBlock(posted.Block.Hash) is not null && !Shows(stored))
-            {
-                // In front, because only the beginning of long calldata is searched.
-                log.Add(stored with { Input = (byte[])[.. CallOf(posted.Record, header), .. stored.Input.Span] });
-            }
-
-            return log;
-        });
-
-        bool Shows(L1TransactionData sent) =>
-            posted.IsPostedBy(sent) && posted.FindParents(sent).Contains(header.Parent);
+        CheckpointRecord record = posted.Record;
+        PostingRecord posting =
+            new(IdOf(posted), sent.BlobHashes, PostedBlobs.AheadOf(sent, record.BlobsHash) ?? [], null, []);
+        return record.IsInsideBatch
+            ? posting with { Listed = [.. BatchCalls.FindParents(sent.Input.Span, record)] }
+            : posting with { Header = HeaderSearch.Find(sent.Input.Span, record.PayloadHash) };
     }
 
-    private byte[] CallOf(CheckpointRecord record, CheckpointHeader header)
-    {
-        if (!record.IsInsideBatch)
-        {
-            IReadOnlyList<Hash256>[] parts = Parts.IsEmpty ? [] : [Parts];
-            return RollupCalls.ProposeWith(default, default, header.Encode(), record.DepositCount, [], parts).ToArray();
-        }
+    /// <summary>The records of those checkpoints of which some transactions show all.</summary>
+    public static IEnumerable<PostingRecord> AllIn(
+        IEnumerable<L1TransactionData> transactions, IEnumerable<PostedCheckpoint> checkpoints) =>
+        from posted in checkpoints.DistinctBy(IdOf)
+        join sent in transactions on posted.Transaction equals sent.Hash
+        let posting = Of(posted, sent)
+        where posting.Fits(posted)
+        select posting;
 
-        byte[] entry = new byte[Hash256.Length + LockedBatch.EntryLength];
-        header.Parent.CopyTo(entry);
-        LockedBatch.WriteEntry(entry.AsSpan(Hash256.Length), record.Slot, record.DepositCount, record.PayloadHash);
-        return entry;
+    /// <summary>As much as L1 shows of a checkpoint; null if it lacks the transaction.</summary>
+    public static async Task<PostingRecord?> FetchAsync(
+        IL1Client l1, PostedCheckpoint posted, CancellationToken token) =>
+        await l1.GetTransactionAsync(posted.Transaction, posted.Block.Hash, token).ConfigureAwait(false) is { } sent
+            ? Of(posted, sent)
+            : null;
+
+    /// <summary>Whether it has the blobs and header that the contract saw. Inside a batch a parent will do.</summary>
+    public bool Fits(PostedCheckpoint posted)
+    {
+        (CheckpointRecord record, Hash256 blobs) = (posted.Record, CheckpointRecord.HashOfBlobs(BlobHashes.AsSpan()));
+        return !Own.IsEmpty
+            && (record.IsInsideBatch ? CheckpointRecord.MarkOf(blobs) : blobs) == record.BlobsHash
+            && (Header is null ? record.IsInsideBatch && !Listed.IsEmpty : Header.Hash == record.PayloadHash);
     }
 }

@@ -51,24 +51,22 @@ internal sealed class StoredL1Client(IL1Client l1, StoredWatcher watcher) : IL1C
         return [.. stored ?? [], .. newer];
     }
 
+    /// <summary>Stores what the answer shows of all its checkpoints, so that a batch is asked for once.</summary>
     public async Task<L1TransactionData?> GetTransactionAsync(
         Hash256 transaction, Hash256 block, CancellationToken cancellationToken = default)
     {
-        if (watcher.Find(log => log.FindTransaction(transaction, log.FindBlock(block)?.Header.Number)) is { } stored)
-        {
-            return stored;
-        }
-
         L1TransactionData? result =
             await l1.GetTransactionAsync(transaction, block, cancellationToken).ConfigureAwait(false);
         if (result is { } fetched)
         {
             _ = watcher.Find(log =>
             {
-                if (log.FindBlock(block) is { } logged
-                    && PostedCheckpoint.In(logged.Header, logged.Logs).Any(posted => posted.IsPostedBy(fetched)))
+                IEnumerable<PostedCheckpoint> lacking = log.FindBlock(block) is { } logged
+                    ? PostedCheckpoint.In(logged.Header, logged.Logs).Where(posted => log.FindPosting(posted) is null)
+                    : [];
+                if (PostingRecord.AllIn([fetched], lacking).ToArray() is [_, ..] postings)
                 {
-                    log.Add(fetched);
+                    log.Add(postings);
                 }
 
                 return log;

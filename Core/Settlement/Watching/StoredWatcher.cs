@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Duties;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Settlement.L1Events;
 using Cloud.Storage;
 using Cloud.Storage.Lmdb;
 using Cloud.Storage.Records;
@@ -18,7 +17,7 @@ public sealed class StoredWatcher : IDisposable
 
     internal static readonly LmdbOptions Store = new()
     {
-        Format = "preconf-cloud watcher 2",
+        Format = "preconf-cloud watcher 3",
         MapSize = 1L << 26,
         MaxDatabases = 2,
 
@@ -51,7 +50,7 @@ public sealed class StoredWatcher : IDisposable
         Client = new StoredL1Client(l1, this);
     }
 
-    /// <summary>L1, with the contract's logs and the posting transactions answered from disk.</summary>
+    /// <summary>L1, with the contract's logs answered from disk.</summary>
     public IL1Client Client { get; }
 
     /// <summary>Whether it has stored L1's events from the deployment on.</summary>
@@ -157,19 +156,9 @@ public sealed class StoredWatcher : IDisposable
     /// <summary>Finds a checkpoint of any age on disk.</summary>
     /// <param name="number">Its number.</param>
     /// <returns>The one that was posted last under that number; null for none.</returns>
-    public CheckpointTrace? FindCheckpoint(ulong number) => Find(log =>
-    {
-        if (log.FindCheckpoint(number) is not { } posted)
-        {
-            return null;
-        }
-
-        ImmutableArray<Hash256> blobs = log.FindTransaction(posted.Transaction, posted.Block.Number) is { } transaction
-            && PostedBlobs.AheadOf(transaction, posted.Record.BlobsHash) is { } parts
-                ? [.. transaction.BlobHashes, .. parts]
-                : [];
-        return new CheckpointTrace(posted, blobs, log.FindProof(number));
-    });
+    public CheckpointTrace? FindCheckpoint(ulong number) => Find(log => log.FindCheckpoint(number) is { } posted
+        ? new CheckpointTrace(posted, log.FindPosting(posted)?.BlobHashes ?? [], log.FindProof(number))
+        : null);
 
     /// <inheritdoc/>
     public void Dispose()
@@ -231,6 +220,13 @@ public sealed class StoredWatcher : IDisposable
         }
     }
 
+    internal PostingRecord? FindPosting(PostedCheckpoint posted) => Find(log => log.FindPosting(posted));
+
+    /// <summary>The stored record, or as much as L1 shows; null if L1 fails or lacks the transaction.</summary>
+    internal async Task<PostingRecord?> ReadPostingAsync(PostedCheckpoint posted, CancellationToken token) =>
+        FindPosting(posted)
+        ?? await PostingRecord.FetchAsync(Client, posted, token).OrDefaultAsync().ConfigureAwait(false);
+
     /// <summary>Stores a reader's own record, or deletes it for null. It is on disk when the call returns.</summary>
     internal void SetBookmark(Hash256 name, byte[]? value) => _ = Find(log =>
     {
@@ -249,12 +245,9 @@ public sealed class StoredWatcher : IDisposable
         }
 
         LogPart part = new(from, end, [.. log.ReadBlocks(from, end - 1).Where(static one => !one.Logs.IsEmpty)], []);
-        ImmutableArray<L1TransactionData> transactions =
-        [
-            .. part.Checkpoints.Select(posted => log.FindTransaction(posted.Transaction, posted.Block.Number))
-                .OfType<L1TransactionData>().DistinctBy(static one => one.Hash),
-        ];
-        return HasRange(log) ? part with { Transactions = transactions } : null;
+        ImmutableArray<PostingRecord> postings =
+            [.. part.Checkpoints.DistinctBy(PostingRecord.IdOf).Select(log.FindPosting).OfType<PostingRecord>()];
+        return HasRange(log) ? part with { Postings = postings } : null;
 
         bool HasRange(WatchLog stored)
         {
@@ -349,8 +342,8 @@ public sealed class StoredWatcher : IDisposable
         // L1 may expire these blocks before a reader has asked for their transactions.
         IEnumerable<PostedCheckpoint> posted = steps.OfType<WatchStep.Added>().SelectMany(static added =>
             PostedCheckpoint.In(added.Block.Header, added.Block.Events.Select(static found => found.Log)));
-        List<L1TransactionData> transactions = view is null ? []
-            : await FetchTransactionsAsync(posted, cancellationToken).ConfigureAwait(false);
+        List<PostingRecord> postings = view is null ? []
+            : await FetchPostingsAsync(posted, cancellationToken).ConfigureAwait(false);
         return Find(log =>
         {
             if (steps is [.., WatchStep.Reorged { Ancestor.Hash.IsZero: true }])
@@ -365,7 +358,7 @@ public sealed class StoredWatcher : IDisposable
                     log.Begin(origin);
                 }
 
-                log.Append(steps, transactions, place);
+                log.Append(steps, postings, place);
             }
 
             (View, Behind) = (view, watcher.Behind);
@@ -375,31 +368,21 @@ public sealed class StoredWatcher : IDisposable
     }
 
     /// <summary>A transaction that cannot be had now is left to the readers, which report why.</summary>
-    internal async Task<List<L1TransactionData>> FetchTransactionsAsync(
+    internal async Task<List<PostingRecord>> FetchPostingsAsync(
         IEnumerable<PostedCheckpoint> checkpoints, CancellationToken cancellationToken)
     {
-        List<L1TransactionData> transactions = [];
-        foreach (PostedCheckpoint posted in checkpoints)
+        List<PostingRecord> postings = [];
+        foreach (IGrouping<Hash256, PostedCheckpoint> sent in checkpoints.GroupBy(static posted => posted.Transaction))
         {
-            // The last checkpoint of a batch stands for its transaction.
-            if (posted.Record.IsInsideBatch)
-            {
-                continue;
-            }
-
-            L1BlockRef block = posted.Block;
-            if (await _l1.GetTransactionAsync(posted.Transaction, block.Hash, cancellationToken).OrDefaultAsync()
+            if (await _l1.GetTransactionAsync(sent.Key, sent.First().Block.Hash, cancellationToken).OrDefaultAsync()
                 .ConfigureAwait(false) is not { } transaction)
             {
                 break;
             }
 
-            if (posted.IsPostedBy(transaction))
-            {
-                transactions.Add(transaction);
-            }
+            postings.AddRange(PostingRecord.AllIn([transaction], sent));
         }
 
-        return transactions;
+        return postings;
     }
 }

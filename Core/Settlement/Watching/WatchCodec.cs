@@ -4,6 +4,7 @@ using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Deposits;
+using Cloud.Protocol.Messages;
 using Cloud.Settlement.L1Events;
 using Cloud.Storage.Records;
 
@@ -93,13 +94,25 @@ internal static class WatchCodec
         return new LoggedBlock(header, logs, reader.ReadUInt64());
     });
 
-    internal static byte[] Encode(L1TransactionData transaction) => RecordFields.Encode(writer =>
+    internal static byte[] Encode(PostingRecord posting) => RecordFields.Encode(writer =>
     {
-        writer.WriteHash(transaction.Hash);
-        writer.WriteData(transaction.Input.Span);
-        writer.WriteList(transaction.BlobHashes, RecordFields.WriteHash);
+        writer.WriteHash(posting.Id);
+        writer.WriteList(posting.Own, RecordFields.WriteHash);
+        writer.WriteList(posting.Ahead, RecordFields.WriteHash);
+        writer.WriteData(posting.Header?.Encode());
+        writer.WriteList(posting.Listed, RecordFields.WriteHash);
     });
 
+    internal static PostingRecord DecodePosting(byte[] value) => RecordFields.Decode(
+        value,
+        static reader => new PostingRecord(
+            reader.ReadHash(),
+            reader.ReadList(RecordFields.ReadHash),
+            reader.ReadList(RecordFields.ReadHash),
+            (CheckpointHeader.Decode(reader.ReadData()) as Decoded<CheckpointHeader>.Ok)?.Value,
+            reader.ReadList(RecordFields.ReadHash)));
+
+    /// <summary>What earlier releases have written in place of a posting, also to archives, which stay.</summary>
     internal static L1TransactionData DecodeTransaction(byte[] value) => RecordFields.Decode(
         value,
         static reader =>

@@ -18,17 +18,17 @@ namespace Cloud.Settlement.Watching;
 internal sealed class WatchLog(RecordStore store, WatcherOptions options)
 {
     private const byte Heads = 1;
-    private const byte Blocks = 2;
+    internal const byte Blocks = 2;
     private const byte Snapshots = 3;
     private const byte Orphans = 5;
     private const byte CheckpointHeights = 6;
     private const byte BlockHeights = 7;
-    private const byte Transactions = 8;
     internal const byte Bookmarks = 9;
     private const byte ProofHeights = 10;
+    internal const byte Postings = 15;
 
     // They may be from an archive, so they must never be taken for those of a block above the origin.
-    private const byte EarlierTransactions = 11;
+    internal const byte EarlierPostings = 16;
 
     /// <summary>The most records that one read loads.</summary>
     private const int Page = 1024;
@@ -112,7 +112,7 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     }
 
     /// <summary>Stores the top of the <see cref="Gap"/> in one commit.</summary>
-    /// <param name="part">Its blocks with logs, and their transactions.</param>
+    /// <param name="part">Its blocks with logs, and their postings.</param>
     /// <param name="stayed">The checkpoints in them that the contract had not removed at the origin.</param>
     /// <param name="rest">What is left of the gap.</param>
     public void Prepend(LogPart part, List<PostedCheckpoint> stayed, LogGap rest)
@@ -120,8 +120,7 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
         // An earlier reading of the range may have stored blocks that never were.
         Changes changes = [.. store.Read(Blocks, part.From, part.End - 1, int.MaxValue)
             .Select(static stale => (RecordKey.Of(Blocks, stale.Number), (byte[]?)null))];
-        changes.AddRange(part.Transactions
-            .Select(static one => (RecordKey.Of(EarlierTransactions, one.Hash), (byte[]?)WatchCodec.Encode(one))));
+        changes.AddRange(ChangesOf(EarlierPostings, part.Postings));
         foreach (LoggedBlock block in part.Blocks)
         {
             changes.Add((RecordKey.Of(Blocks, block.Header.Number), WatchCodec.Encode(block)));
@@ -153,7 +152,7 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     }
 
     /// <summary>Stores the steps of one poll in one commit. A reorganisation is the first of them.</summary>
-    public void Append(ImmutableArray<WatchStep> steps, IEnumerable<L1TransactionData> transactions, WatchPlace place)
+    public void Append(ImmutableArray<WatchStep> steps, IEnumerable<PostingRecord> postings, WatchPlace place)
     {
         Changes changes = [];
         ulong ordinal = _ordinal;
@@ -178,7 +177,7 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
                 .Select(static block => (RecordKey.Of(Blocks, block.Header.Number), (byte[]?)null)));
         }
 
-        changes.AddRange(transactions.Select(ChangeOf));
+        changes.AddRange(ChangesOf(Postings, postings));
         changes.Add((RecordKey.Of(Heads, 0), EncodeHead(place, ordinal)));
         store.Write(changes);
         (Place, _ordinal) = (place, ordinal);
@@ -332,14 +331,16 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     public IEnumerable<LoggedBlock> ReadBlocks(ulong first, ulong last, int limit = int.MaxValue) =>
         store.Read(Blocks, first, last, limit).Select(static found => WatchCodec.DecodeBlock(found.Value));
 
-    /// <summary>A transaction that posted a checkpoint, in a block whose height is null if unknown.</summary>
-    public L1TransactionData? FindTransaction(Hash256 hash, ulong? height) =>
-        (store.Find(RecordKey.Of(Transactions, hash))
-            ?? (height < Start.Next ? store.Find(RecordKey.Of(EarlierTransactions, hash)) : null)) is { } value
-            ? WatchCodec.DecodeTransaction(value)
-            : null;
+    /// <summary>Null unless the whole record is stored. An archive can forge that of a removed checkpoint.</summary>
+    public PostingRecord? FindPosting(PostedCheckpoint posted)
+    {
+        Hash256 id = PostingRecord.IdOf(posted);
+        byte[]? value = store.Find(RecordKey.Of(Postings, id))
+            ?? (posted.Block.Number < Start.Next ? store.Find(RecordKey.Of(EarlierPostings, id)) : null);
+        return value is not null && WatchCodec.DecodePosting(value) is var found && found.Fits(posted) ? found : null;
+    }
 
-    public void Add(L1TransactionData transaction) => store.Write([ChangeOf(transaction)]);
+    public void Add(params IEnumerable<PostingRecord> postings) => store.Write([.. ChangesOf(Postings, postings)]);
 
     public byte[]? FindBookmark(Hash256 name) => store.Find(RecordKey.Of(Bookmarks, name));
 
@@ -348,8 +349,8 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
 
     private static ulong HeightIn(byte[] value) => RecordFields.Decode(value, static reader => reader.ReadUInt64());
 
-    private static (byte[] Key, byte[]? Value) ChangeOf(L1TransactionData transaction) =>
-        (RecordKey.Of(Transactions, transaction.Hash), WatchCodec.Encode(transaction));
+    private static IEnumerable<(byte[] Key, byte[]? Value)> ChangesOf(byte table, IEnumerable<PostingRecord> all) =>
+        all.Select(posting => (RecordKey.Of(table, posting.Id), (byte[]?)WatchCodec.Encode(posting)));
 
     private static byte[] EncodeHeight(ulong height) => RecordFields.Encode(writer => writer.Write(height));
 

@@ -46,7 +46,7 @@ internal sealed record L1Costs(ulong Gas, double GasPerPropose, UInt256 Wei, int
             seen++;
             gas += receipt.GasUsed;
             wei += (receipt.EffectiveGasPrice * receipt.GasUsed) + (blobFee * receipt.BlobGasUsed);
-            ImmutableArray<ImmutableArray<Hash256>> parts = PostedBlobs.PartsOf(transaction, posted.Record.BlobsHash) ?? [];
+            ImmutableArray<Hash256> parts = PostedBlobs.AheadOf(transaction, posted.Record.BlobsHash) ?? [];
             if (!parts.IsEmpty
                 && await PostedBlobs.FindAsync(rollup.L1Client, rollup.Deployment.Genesis.Rollup, posted, parts)
                     .OrNullAsync().ConfigureAwait(false) is { } ahead)
@@ -63,7 +63,7 @@ internal sealed record L1Costs(ulong Gas, double GasPerPropose, UInt256 Wei, int
             }
 
             // The node that posted them has them all.
-            ImmutableArray<Hash256> hashes = [.. transaction.BlobHashes, .. parts.SelectMany(static part => part)];
+            ImmutableArray<Hash256> hashes = [.. transaction.BlobHashes, .. parts];
             blobs += hashes.Length;
             if (await rollup.Node.Blobs.ReadAsync(posted.Block, posted.Timestamp, hashes).ConfigureAwait(false) is BlobReading.Found found)
             {

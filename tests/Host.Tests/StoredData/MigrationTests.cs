@@ -59,6 +59,24 @@ public sealed class MigrationTests : IDisposable
     [Theory]
     [InlineData("19255904")]
     [InlineData("30d341c2")]
+    public async Task Each_stored_checkpoint_gets_the_record_of_its_posting(string release)
+    {
+        string data = await UnpackAsync(release);
+
+        new FolderMigration(data).Run();
+
+        using RecordStore store = RecordStore.Open(Path.Combine(data, StoredWatcher.FolderName), StoredWatcher.Store);
+        WatchLog log = new(store, new WatcherOptions { Rollup = default, GenesisHash = default });
+        PostedCheckpoint[] posted =
+            [.. log.ReadBlocks(0, ulong.MaxValue).SelectMany(static one => PostedCheckpoint.In(one.Header, one.Logs))];
+        Assert.NotEmpty(posted);
+        Assert.All(posted, one => Assert.NotNull(log.FindPosting(one)));
+        Assert.All(posted, one => Assert.Null(store.Find(RecordKey.Of(8, one.Transaction))));
+    }
+
+    [Theory]
+    [InlineData("19255904")]
+    [InlineData("30d341c2")]
     public async Task The_address_index_keeps_its_entries(string release)
     {
         string data = await UnpackAsync(release);

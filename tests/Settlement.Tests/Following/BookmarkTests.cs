@@ -138,7 +138,7 @@ public sealed class BookmarkTests : IDisposable, IVerifiedChain
             new AbiTuple().Add(CheckpointRecord.HashOfBlobs([blob])).Add(slot).Add(0UL));
         _ = _watcher.Find(log =>
         {
-            log.Add(new L1TransactionData(_contract.Pending.Transaction, data.Header.Encode(), [blob]));
+            log.Add(new PostingRecord(PostingRecord.IdOf(_contract.Pending), [blob], [], data.Header, []));
             return log;
         });
         return data.Header;

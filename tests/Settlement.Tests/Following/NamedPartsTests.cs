@@ -59,7 +59,7 @@ public sealed class NamedPartsTests(Anvil anvil) : IClassFixture<Anvil>, IDispos
         // A node whose store has these blobs may find the checkpoint valid.
         Assert.Same(waits.Task, await Task.WhenAny(waits.Task, verdict));
         Assert.Empty(await PostedBlobs.FindAsync(
-            anvil.Client, _rollup, l1.View!.State.Pending, [Sidecars.One.VersionedHashes], _limit.Token));
+            anvil.Client, _rollup, l1.View!.State.Pending, Sidecars.One.VersionedHashes, _limit.Token));
         await _limit.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => verdict);
     }

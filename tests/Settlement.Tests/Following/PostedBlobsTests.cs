@@ -24,17 +24,17 @@ public sealed class PostedBlobsTests
         IsFound([.. Enumerable.Repeat(CallOf(1, 2), decoys).SelectMany(static one => one), .. CallOf(1, 1)], 1));
 
     [Fact]
-    public void The_blobs_of_each_transaction_are_one_item_as_in_the_releases()
+    public void The_blobs_of_all_parts_are_one_list()
     {
-        ImmutableArray<ImmutableArray<Hash256>>? parts = PostedBlobs.PartsOf(
+        ImmutableArray<Hash256>? ahead = PostedBlobs.AheadOf(
             new L1TransactionData(default, CallOf(3, 2), [default]), CheckpointRecord.HashOfBlobs(new Hash256[7]));
-        Assert.Equal([2, 2, 2], parts!.Value.Select(static part => part.Length));
+        Assert.Equal(6, ahead!.Value.Length);
     }
 
     private static byte[] CallOf(int parts, int blobs) => RollupCalls.ProposeWith(
         default, default, new byte[100], 0, [], [.. Enumerable.Repeat(new Hash256[blobs], parts)]).ToArray();
 
-    private static bool IsFound(byte[] input, int ahead) => PostedBlobs.PartsOf(
+    private static bool IsFound(byte[] input, int ahead) => PostedBlobs.AheadOf(
         new L1TransactionData(default, input, [default]), CheckpointRecord.HashOfBlobs(new Hash256[1 + ahead]))
         is not null;
 }

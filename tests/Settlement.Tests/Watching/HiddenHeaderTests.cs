@@ -43,7 +43,7 @@ public sealed class HiddenHeaderTests
         using StoredWatcher old = StoredWatcher.Open(Path.Combine(folder.Path, "old"), l1, Options);
         _ = old.Find(log =>
         {
-            L1TransactionData direct = new(expired.After.Pending.Transaction, first.Encode(), [blob]);
+            PostingRecord direct = new(PostingRecord.IdOf(expired.After.Pending), [blob], [], first, []);
             log.Append([new WatchStep.Added(expired), new WatchStep.Added(oldest)], [direct], place);
             return log;
         });
@@ -62,6 +62,7 @@ public sealed class HiddenHeaderTests
         CheckpointReader reader = new(late, store, new SigningDomains(new SigningContext(1, Options.Rollup)), 4);
         Assert.True(await late.ReadEarlierAsync(archive, reader, Cancel));
         Assert.Equal(expired.After.Pending, late.FindCheckpoint(1)?.Posted);
+        Assert.Equal((second.Header, blob), (late.FindPosting(hidden)?.Header, late.FindCheckpoint(2)?.Blobs.Single()));
     }
 
     private static Hash256 Word(ulong number) => new(new AbiTuple().Add(number).Encode());

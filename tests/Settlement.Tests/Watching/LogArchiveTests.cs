@@ -12,6 +12,7 @@ using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;
+using Cloud.Storage.Records;
 
 namespace Cloud.Settlement.Tests.Watching;
 
@@ -34,6 +35,7 @@ public sealed class LogArchiveTests : IDisposable
     private readonly TemporaryFolder _folder = new();
     private readonly List<WatchedBlock> _blocks = [];
     private readonly List<L1TransactionData> _transactions = [];
+    private readonly List<PostingRecord> _postings = [];
     private readonly RefusingRpc _l1 = new();
     private readonly LogArchive _archive;
     private readonly StoredWatcher _old;
@@ -50,6 +52,7 @@ public sealed class LogArchiveTests : IDisposable
             _blocks.Add(WatchedBlock.Of(block.Header, block.Logs, state).Block);
             _transactions.Add(transaction);
             state = _blocks[^1].After;
+            _postings.Add(PostingRecord.Of(state.Pending, transaction));
         }
 
         (_old, _new) = (Open("old", 0), Open("new", Last - 1));
@@ -70,6 +73,42 @@ public sealed class LogArchiveTests : IDisposable
     public async Task A_new_node_gets_the_checkpoints_and_messages_that_L1_has_expired()
     {
         await WriteAsync(Last);
+        Assert.Null(await FillAsync());
+        await AssertWholeAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_part_of_an_earlier_release_gives_the_postings_in_its_transactions(bool isForged)
+    {
+        await WriteAsync(Last);
+        LogPart part = LogPart.Decode(await File.ReadAllBytesAsync(SecondPart, Cancel), Options);
+        L1TransactionData fourth = isForged ? _transactions[3] with { BlobHashes = [Word(99)] } : _transactions[3];
+        byte[] body = RecordFields.Encode(writer =>
+        {
+            writer.Write("preconf-cloud log 1");
+            writer.WriteAddress(Options.Rollup);
+            writer.WriteHash(Options.GenesisHash);
+            writer.Write(part.From);
+            writer.Write(part.End);
+            writer.WriteList(part.Blocks, static (fields, block) => fields.WriteData(WatchCodec.Encode(block)));
+            writer.WriteList([_transactions[2], fourth], static (list, one) => list.WriteData(RecordFields.Encode(
+                fields =>
+                {
+                    fields.WriteHash(one.Hash);
+                    fields.WriteData(one.Input.Span);
+                    fields.WriteList(one.BlobHashes, RecordFields.WriteHash);
+                })));
+        });
+        await File.WriteAllBytesAsync(SecondPart, [.. body, .. SHA256.HashData(body)], Cancel);
+
+        if (isForged)
+        {
+            Assert.Contains("the transaction that posted checkpoint 4", await FillAsync(), StringComparison.Ordinal);
+            return;
+        }
+
         Assert.Null(await FillAsync());
         await AssertWholeAsync();
     }
@@ -121,6 +160,8 @@ public sealed class LogArchiveTests : IDisposable
     [InlineData("misplaced block", "has events of other blocks")]
     [InlineData("forged checkpoint", "has another checkpoint 4")]
     [InlineData("forged blobs", "lacks the transaction that posted checkpoint 4")]
+    [InlineData("forged header", "lacks the transaction that posted checkpoint 4")]
+    [InlineData("parent without a header", "lacks the transaction that posted checkpoint 4")]
     [InlineData("left out", "lacks checkpoint 4")]
     [InlineData("early proof", "has a proof of checkpoint 8")]
     [InlineData("stolen hash", "the hash of L1 block 3200")]
@@ -130,8 +171,9 @@ public sealed class LogArchiveTests : IDisposable
         byte[] file = await File.ReadAllBytesAsync(SecondPart, Cancel);
         LogPart part = LogPart.Decode(file, Options);
         (LoggedBlock third, LoggedBlock fourth) = (part.Blocks[0], part.Blocks[1]);
-        (LoggedBlock other, L1TransactionData posting) = BlockOf(4, Word(99), _blocks[2].After.Inbox);
-        byte[] endless = [.. (part with { Blocks = [], Transactions = [] }).Encode(Options)[..^34], 255, 255, 255, 127];
+        (LoggedBlock other, L1TransactionData sent) = BlockOf(4, Word(99), _blocks[2].After.Inbox);
+        PostingRecord posting = PostingRecord.Of(PostedCheckpoint.In(other.Header, other.Logs).Single(), sent);
+        byte[] endless = [.. (part with { Blocks = [], Postings = [] }).Encode(Options)[..^34], 255, 255, 255, 127];
         byte[] bad = damage switch
         {
             "cut off" => file[..^1],
@@ -141,7 +183,9 @@ public sealed class LogArchiveTests : IDisposable
             "renamed" => await File.ReadAllBytesAsync(PartOf(2000), Cancel),
             "misplaced block" => With(fourth with { Header = fourth.Header with { Number = Last * Distance } }),
             "forged checkpoint" => With(other, posting),
-            "forged blobs" => With(fourth, _transactions[3] with { BlobHashes = [Word(99)] }),
+            "forged blobs" => With(fourth, _postings[3] with { Own = [Word(99)] }),
+            "forged header" => With(fourth, _postings[3] with { Header = posting.Header }),
+            "parent without a header" => With(fourth, _postings[3] with { Header = null, Listed = [Word(99)] }),
             "left out" => (part with { Blocks = [third] }).Encode(Options),
             "early proof" => With(fourth with { Logs = fourth.Logs.Add(_blocks[^1].Events[^1].Log) }),
             _ => With(fourth with { Header = fourth.Header with { Hash = _blocks[^1].Header.Hash } }),
@@ -155,9 +199,8 @@ public sealed class LogArchiveTests : IDisposable
         Assert.Empty(await new HistoryReader(_new).PollAsync(Cancel));
         await MendAsync();
 
-        byte[] With(LoggedBlock block, L1TransactionData? transaction = null) =>
-            new LogPart(1000, 2000, [third, block], [_transactions[2], transaction ?? _transactions[3]])
-                .Encode(Options);
+        byte[] With(LoggedBlock block, PostingRecord? its = null) =>
+            new LogPart(1000, 2000, [third, block], [_postings[2], its ?? _postings[3]]).Encode(Options);
     }
 
     [Fact]
@@ -178,18 +221,19 @@ public sealed class LogArchiveTests : IDisposable
     }
 
     [Fact]
-    public async Task A_part_cannot_supply_the_transaction_of_a_checkpoint_after_the_snapshot()
+    public async Task A_part_cannot_supply_the_posting_of_a_checkpoint_after_the_snapshot()
     {
         await WriteAsync(Last);
         LogPart part = LogPart.Decode(await File.ReadAllBytesAsync(SecondPart, Cancel), Options);
-        L1TransactionData[] forged = [_transactions[^1] with { BlobHashes = [] }, new(Word(99), default, [])];
+        PostingRecord whole = _postings[^1];
+        PostedCheckpoint unstored = _blocks[^1].After.Pending with { Transaction = Word(99) };
+        PostingRecord[] forged = [whole with { Own = [] }, whole with { Id = PostingRecord.IdOf(unstored) }];
         await File.WriteAllBytesAsync(
-            SecondPart, (part with { Transactions = [.. part.Transactions, .. forged] }).Encode(Options), Cancel);
+            SecondPart, (part with { Postings = [.. part.Postings, .. forged] }).Encode(Options), Cancel);
 
         Assert.Null(await FillAsync());
         await AssertWholeAsync();
-        await Assert.ThrowsAsync<L1Exception>(() =>
-            _new.Client.GetTransactionAsync(Word(99), _blocks[^1].Header.Hash, Cancel));
+        Assert.Null(await _new.ReadPostingAsync(unstored, Cancel));
     }
 
     private static Hash256 Word(ulong number) => new(new AbiTuple().Add(number).Encode());
@@ -238,7 +282,7 @@ public sealed class LogArchiveTests : IDisposable
             L1BlockRef newest = _blocks[^1].After.Pending.Block;
             log.Append(
                 [.. _blocks.Skip(skipped).Select(static block => new WatchStep.Added(block))],
-                _transactions.Skip(skipped),
+                _postings.Skip(skipped),
                 new WatchPlace(newest, newest, newest));
             return log;
         });

@@ -328,7 +328,7 @@ public sealed class StoredWatcherTests : IAsyncLifetime
         _world = TestChain.NewWorld(Path.Combine(_folder.Path, "state"));
         _follower = new Follower(
             _l1.Watcher,
-            new CheckpointReader(_l1.Watcher.Client, blobs, _rollup.Domains, _rollup.Parameters.EpochSlots),
+            new CheckpointReader(_l1.Watcher, blobs, _rollup.Domains, _rollup.Parameters.EpochSlots),
             _world,
             _chain.Rules,
             new ChunkVerifier(new SenderCache(), TimeProvider.System, 1),
