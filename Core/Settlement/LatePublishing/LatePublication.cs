@@ -1,8 +1,13 @@
 using System.Collections.Immutable;
+using System.Security.Cryptography;
+using Cloud.Ethereum.Primitives;
 using Cloud.Ethereum.Rlp;
 using Cloud.L1.Contracts;
+using Cloud.L1.Keys;
 using Cloud.L1.Work;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Messages;
+using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.LatePublishing;
@@ -72,6 +77,46 @@ public sealed record LatePublication(LockedCheckpoint Checkpoint, Committee Comm
         return members.Count == count && Committee.Of(epoch, members.MoveToImmutable(), seed) is CommitteeResult.Formed formed
             ? new LatePublication(checkpoint, formed.Committee, parent, deposits)
             : null;
+    }
+
+    /// <summary>Signs with any key. For blobs that no lock names, a validator's key answers with its stake.</summary>
+    /// <remarks>
+    /// The signature of the slot's proposer is also valid without the lock, and has no slashing protection here. So
+    /// where the lock names the blobs, a key without stake signs in its place.
+    /// </remarks>
+    internal static PublicationSigner SignerOf(IL1Signer key) => async (late, blobsHash, token) =>
+    {
+        (SigningContext context, CheckpointHeader header) = (late.Checkpoint.Lock.Context, late.Checkpoint.Header);
+        byte[] message =
+            RollupDigests.Publication(context.ChainId, context.Rollup, header.Slot, header.Hash, blobsHash);
+        bool isProposer = key.Address == late.Committee.ProposerAt(header.Slot);
+        IL1Signer signer = isProposer && late.Checkpoint.Lock.Data is not null
+            ? ((KeyResult.Loaded)LocalSigner.Create(RandomNumberGenerator.GetBytes(32))).Signer
+            : key;
+        return await signer.SignAsync(message, token).ConfigureAwait(false);
+    };
+
+    /// <summary>Signs the call that puts it on top of the chain, or in the place of L1's tip.</summary>
+    /// <returns>The call with the parts that L1 lacks; or why the key does not sign or L1 does not answer.</returns>
+    internal async Task<(PostingCall? Call, string? Delay)> DraftAsync(
+        PublicationSigner sign, ReplacedCheckpoint? replaced, PostingCall.Simulation simulate, CancellationToken token)
+    {
+        (CheckpointHeader header, LockedBlobs named) = (Checkpoint.Header, Checkpoint.HashBlobs());
+        SigningOutcome signing = await sign(this, named.Hash, token).ConfigureAwait(false);
+        if (signing is not SigningOutcome.Signed signed)
+        {
+            return (null, ((SigningOutcome.Failed)signing).Message);
+        }
+
+        CompactSignature signature = CompactSignature.From(signed.Signature);
+        Bytes proof = new CommitteeTree(Committee).ProposerProof(header.Slot);
+        PublicationPayload payload =
+            new(header, signature, proof, DepositCount, Checkpoint.Blobs) { VersionedHashes = named.VersionedHashes };
+        PostingCall call =
+            payload.CallOn(ParentBlobsHash, CheckpointLock.Of(Checkpoint.Lock, Committee) with { Replaced = replaced });
+
+        // Older contracts do not check the parts of a proposal of slot 0, so no simulation shows them.
+        return header.Slot == 0 ? (call, null) : await call.SkipPostedAsync(simulate, token).ConfigureAwait(false);
     }
 
     /// <summary>Runs <see cref="LockedCheckpoint.Check"/> in the background.</summary>

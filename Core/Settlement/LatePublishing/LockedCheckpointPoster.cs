@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Ethereum.Primitives;
-using Cloud.L1.Bindings;
 using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
@@ -19,11 +18,11 @@ namespace Cloud.Settlement.LatePublishing;
 internal sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer key)
 {
     /// <summary>Signs with a validator's key. Only that replaces wrong blobs if the lock names none.</summary>
-    public PublicationSigner Validators { get; init; } = PostingCall.SignerOf(key);
+    public PublicationSigner Validators { get; init; } = LatePublication.SignerOf(key);
 
     /// <summary>Posts a checkpoint on top of the chain. What is damaged costs nothing.</summary>
     public Task<ContractCallOutcome> PostAsync(LatePublication late, CancellationToken token) =>
-        ProposeAsync(late, null, PostingCall.SignerOf(key), token);
+        ProposeAsync(late, null, LatePublication.SignerOf(key), token);
 
     /// <summary>Posts a checkpoint in the place of L1's tip.</summary>
     public Task<ContractCallOutcome> ReplaceAsync(
@@ -31,7 +30,7 @@ internal sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer ke
         ProposeAsync(
             late with { ParentBlobsHash = replaced.Below.BlobsHash },
             replaced,
-            late.Checkpoint.Lock.Data is null ? Validators : PostingCall.SignerOf(key),
+            late.Checkpoint.Lock.Data is null ? Validators : LatePublication.SignerOf(key),
             token);
 
     /// <summary>Posts the data of a checkpoint that L1 has under a number with a wrong body.</summary>
@@ -43,44 +42,33 @@ internal sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer ke
             return new ContractCallOutcome.Refused("", other);
         }
 
-        PostingCall call = new(right, parts => RepairCalls.Mend(number, parts));
+        PostingCall call = new(
+            right.Blobs, right.HashBlobs().VersionedHashes, PartLayout.Dense, parts => RepairCalls.Mend(number, parts));
 
         // Nothing is posted ahead for a checkpoint that L1 has removed since.
-        return await caller
-            .FindObstacleAsync(RepairCalls.Mend(number, []), call.BlobsOf(0), token).ConfigureAwait(false)
-            ?? await SendAsync(call, right, caller.FindObstacleAsync, token).ConfigureAwait(false);
+        return await caller.FindObstacleAsync(call.Encode([]), call.HashesOf(0), token).ConfigureAwait(false)
+            ?? await SendAsync(call.SkipPostedAsync(caller.FindObstacleAsync, token), token).ConfigureAwait(false);
     }
 
     private async Task<ContractCallOutcome> ProposeAsync(
-        LatePublication late, ReplacedCheckpoint? replaced, PublicationSigner sign, CancellationToken token)
+        LatePublication late, ReplacedCheckpoint? replaced, PublicationSigner sign, CancellationToken token) =>
+        await late.FindDamageAsync(token).ConfigureAwait(false) is { } damage
+            ? new ContractCallOutcome.Refused("", damage)
+            : await SendAsync(late.DraftAsync(sign, replaced, ProbeProposalAsync, token), token).ConfigureAwait(false);
+
+    private async Task<ContractCallOutcome> SendAsync(Task<(PostingCall?, string?)> draft, CancellationToken token)
     {
-        if (await late.FindDamageAsync(token).ConfigureAwait(false) is { } damage)
+        (PostingCall? call, string? delay) = await draft.ConfigureAwait(false);
+        if (call is null)
         {
-            return new ContractCallOutcome.Refused("", damage);
+            return new ContractCallOutcome.Delayed(delay!);
         }
 
-        SigningOutcome signing = await sign(late, late.Checkpoint.HashBlobs().Hash, token).ConfigureAwait(false);
-        return signing is SigningOutcome.Signed signed
-            ? await SendAsync(
-                PostingCall.Propose(late, signed.Signature, replaced), late.Checkpoint, ProbeProposalAsync, token)
-                .ConfigureAwait(false)
-            : new ContractCallOutcome.Delayed(((SigningOutcome.Failed)signing).Message);
-    }
-
-    private async Task<ContractCallOutcome> SendAsync(
-        PostingCall call,
-        LockedCheckpoint checkpoint,
-        Func<Bytes, ImmutableArray<Hash256>, CancellationToken, Task<ContractCallOutcome?>> probe,
-        CancellationToken token)
-    {
-        (List<int> missing, ContractCallOutcome? outcome) =
-            await call.FindMissingAsync((data, blobs) => probe(data, blobs, token)).ConfigureAwait(false);
-        foreach (int part in missing.Append(0).TakeWhile(_ => outcome is null or ContractCallOutcome.Mined))
+        ContractCallOutcome? outcome = null;
+        foreach (int part in call.Ahead.Append(0).TakeWhile(_ => outcome is null or ContractCallOutcome.Mined))
         {
-            BlobSidecar blobs = await BlobSidecarBuilder
-                .BuildAsync(PartLayout.Dense.Of(checkpoint.Blobs, part), token).ConfigureAwait(false);
-            outcome = await caller.SendAsync(part > 0 ? RollupAbi.PostBlobs : call.Calldata, blobs, token)
-                .ConfigureAwait(false);
+            BlobSidecar blobs = await BlobSidecarBuilder.BuildAsync(call.BlobsOf(part), token).ConfigureAwait(false);
+            outcome = await caller.SendAsync(call.CalldataOf(part), blobs, token).ConfigureAwait(false);
         }
 
         return outcome!;

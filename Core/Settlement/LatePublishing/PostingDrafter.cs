@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Ethereum.Crypto;
-using Cloud.Ethereum.Primitives;
 using Cloud.L1.Blobs;
 using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
@@ -56,23 +55,16 @@ public sealed class PostingDrafter(
             return new PostingDraft.Failed(NotOnL1);
         }
 
-        LockedBlobs named = complete.HashBlobs();
-        SigningOutcome signing = await PostingCall.SignerOf(signer)(late, named.Hash, token).ConfigureAwait(false);
-        if (signing is not SigningOutcome.Signed signed)
+        (PostingCall? call, string? delay) = await (late with { ParentBlobsHash = chain.EndBlobsHash })
+            .DraftAsync(LatePublication.SignerOf(signer), replaced: null, SimulationAt(view), token)
+            .ConfigureAwait(false);
+        if (call is null)
         {
-            return new PostingDraft.Failed(((SigningOutcome.Failed)signing).Message);
-        }
-
-        PostingCall call =
-            PostingCall.Propose(late with { ParentBlobsHash = chain.EndBlobsHash }, signed.Signature, replaced: null);
-        (List<int> missing, ContractCallOutcome.Delayed? outage) =
-            await call.FindMissingAsync((data, blobs) => SimulateAsync(data, blobs, view, token)).ConfigureAwait(false);
-        if (outage is not null)
-        {
-            return new PostingDraft.Failed(outage.Reason, IsOutage: true);
+            return new PostingDraft.Failed(delay!);
         }
 
         // A checkpoint can be in memory alone, after a failed write. If this one fails too, the check says so.
+        LockedBlobs named = new(call.Hashes);
         BlobArchive store = publisher.Options.Backlog!.Blobs;
         if (await store.FindAsync(named.VersionedHashes, token).ConfigureAwait(false) is null)
         {
@@ -80,9 +72,9 @@ public sealed class PostingDrafter(
         }
 
         LockedPosting posting =
-            new(call.Calldata, call.BlobsOf(0), chain.EndBlobsHash, locked.Checkpoint.Hash, named.Hash, 1);
+            new(call.CalldataOf(0), call.HashesOf(0), chain.EndBlobsHash, locked.Checkpoint.Hash, named.Hash, 1);
         ulong gas = GasLimits.Of(view.Head.Fork).ForLocked(1, late.Committee.Members.Length, call.Parts);
-        return await CheckAsync(new(posting, gas, [.. missing.Select(call.BlobsOf)]), chain, view, token)
+        return await CheckAsync(new(posting, gas, [.. call.Ahead.Select(call.HashesOf)]), chain, view, token)
             .ConfigureAwait(false);
     }
 
@@ -185,7 +177,7 @@ public sealed class PostingDrafter(
             return draft;
         }
 
-        return await SimulateAsync(draft.Posting.Calldata, draft.Posting.Blobs, view, cancellationToken)
+        return await SimulationAt(view)(draft.Posting.Calldata, draft.Posting.Blobs, cancellationToken)
             .ConfigureAwait(false) switch
         {
             ContractCallOutcome.Delayed outage => new PostingDraft.Failed(outage.Reason, IsOutage: true),
@@ -194,7 +186,6 @@ public sealed class PostingDrafter(
         };
     }
 
-    private Task<ContractCallOutcome?> SimulateAsync(
-    Bytes data, ImmutableArray<Hash256> blobs, WatcherView view, CancellationToken token) =>
-        ContractCaller.ObstacleOfAsync(publisher.SimulateAsync(data, blobs, view, token));
+    private PostingCall.Simulation SimulationAt(WatcherView view) =>
+        (data, blobs, token) => ContractCaller.ObstacleOfAsync(publisher.SimulateAsync(data, blobs, view, token));
 }

@@ -4,7 +4,6 @@ using Cloud.Ethereum.Rlp;
 using Cloud.L1.Bindings;
 using Cloud.L1.Blobs;
 using Cloud.L1.Contracts;
-using Cloud.L1.Sending;
 using Cloud.L1.Transactions;
 using Cloud.Protocol.Messages;
 
@@ -36,34 +35,24 @@ public sealed record PublicationPayload(
     /// <summary>Versioned hashes of all blobs where they take several transactions; none where one is enough.</summary>
     public ImmutableArray<Hash256> VersionedHashes { get; init; } = [];
 
-    /// <summary>Which transaction this stands for: 0 for the checkpoint's own, else <see cref="PublicationPart.Index"/>. Not stored.</summary>
-    public int Part { get; init; }
-
     /// <summary>Which blobs go into which transaction. It stays as it was when the publication was queued.</summary>
     public PartLayout Layout { get; init; } = PartLayout.Dense;
 
     /// <summary>How many transactions come before the checkpoint's own.</summary>
     public int Parts => Layout.Parts(Blobs.Length);
 
-    /// <summary>The blobs that the transaction carries.</summary>
-    public ImmutableArray<Bytes> OwnBlobs => Layout.Of(Blobs, Part);
-
-    /// <summary>Calldata on top of a parent.</summary>
-    /// <param name="parentBlobsHash"><see cref="CheckpointRecord.BlobsHash"/> of the checkpoint below.</param>
-    /// <returns>What posts the blobs; or a propose, together with the invalidation where there is one.</returns>
-    public Bytes Calldata(in Hash256 parentBlobsHash)
-    {
-        if (Part > 0)
+    /// <summary>The call that proposes it, together with the invalidation where there is one.</summary>
+    /// <param name="parentBlobs"><see cref="CheckpointRecord.BlobsHash"/> of the checkpoint below.</param>
+    /// <param name="locked">Its lock; null for a checkpoint in its window.</param>
+    internal PostingCall CallOn(Hash256 parentBlobs, CheckpointLock? locked = null) =>
+        new(Blobs, VersionedHashes, Layout, parts =>
         {
-            return RollupAbi.PostBlobs;
-        }
-
-        Bytes propose = Parts == 0
-            ? RollupCalls.Propose(parentBlobsHash, Signature, Header.Encode(), DepositCount, ProposerProof.Span)
-            : RollupCalls.ProposeWith(
-                parentBlobsHash, Signature, Header.Encode(), DepositCount, ProposerProof.Span, [.. Enumerable.Range(1, Parts).Select(part => (IReadOnlyList<Hash256>)Layout.Of(VersionedHashes, part))]);
-        return Invalidation.IsEmpty ? propose : RollupAbi.Multicall([Invalidation, propose]);
-    }
+            Bytes propose = parts.Length == 0 && locked is null
+                ? RollupCalls.Propose(parentBlobs, Signature, Header.Encode(), DepositCount, ProposerProof.Span)
+                : RollupCalls.ProposeWith(
+                    parentBlobs, Signature, Header.Encode(), DepositCount, ProposerProof.Span, [.. parts], locked);
+            return Invalidation.IsEmpty ? propose : RollupAbi.Multicall([Invalidation, propose]);
+        });
 
     /// <summary>The stored form.</summary>
     /// <returns>RLP.</returns>

@@ -92,21 +92,20 @@ public sealed class PublicationQueue
     public ValueTask<PublicationLedger> ReadAsync(CancellationToken cancellationToken = default) =>
         _ledger.ReadAsync(cancellationToken);
 
-    /// <summary>What the transaction of a publication is made of.</summary>
-    /// <param name="publication">What <see cref="PublicationJob.Checkpoint"/> says.</param>
+    /// <summary>What the transactions of a checkpoint are made of.</summary>
+    /// <param name="checkpoint">Hash of its header.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The payload; null where it has ended, or was never queued.</returns>
-    public async ValueTask<PublicationPayload?> FindAsync(Hash256 publication, CancellationToken cancellationToken = default)
+    public async ValueTask<PublicationPayload?> FindAsync(
+        Hash256 checkpoint, CancellationToken cancellationToken = default)
     {
-        PublicationPart? part = (await ReadAsync(cancellationToken)).Queue.FirstOrDefault(queued => queued.Job.Checkpoint == publication)?.Part;
-        Hash256 checkpoint = part?.Checkpoint ?? publication;
         if (_payload is not { } payload || payload.Header.Hash != checkpoint)
         {
             payload = await _store.GetAsync(checkpoint, cancellationToken);
             _payload = payload;
         }
 
-        return payload is null || part is null ? payload : payload with { Part = part.Index };
+        return payload;
     }
 
     /// <summary>Whether a publication's window is closed for every block that can still come.</summary>
@@ -180,39 +179,36 @@ public sealed class PublicationQueue
             // An earlier attempt with the same content stays in its lane until L1 is final, so the id must differ.
             ledger = await ReadAsync(cancellationToken);
             Hash256 id = Keccak256.Hash([.. posting.Calldata.Span, .. BitConverter.GetBytes(ledger.Version)]);
-            IEnumerable<QueuedPublication> transactions = parts
-                .Select((blobs, i) => Transaction(
-                    id, new(id, i + 1), posting with { Calldata = RollupAbi.PostBlobs, Blobs = blobs }))
-                .Append(Transaction(id, null, posting));
-            ledger = ledger with { Queue = ledger.Queue.AddRange(transactions) };
+            PublicationJob job = new(id, slot, ulong.MaxValue, gasLimit, posting.Blobs.Length);
+            QueuedPublication own = new(job, parent, NotBefore: 0) { Posting = posting };
+            IEnumerable<QueuedPublication> ahead = parts.Select((blobs, i) => PartOf(own, i + 1, blobs.Length) with
+            {
+                Posting = posting with { Calldata = RollupAbi.PostBlobs, Blobs = blobs },
+            });
+            ledger = ledger with { Queue = [.. ledger.Queue, .. ahead, own] };
         }
         while (await TryWriteAsync(ledger, ++attempt, cancellationToken) is null);
         Queued?.Invoke();
-
-        QueuedPublication Transaction(Hash256 id, PublicationPart? part, LockedPosting sent)
-        {
-            ulong gas = part is null ? gasLimit : _options.GasLimit;
-            PublicationJob job = new(part?.Id ?? id, slot, ulong.MaxValue, gas, sent.Blobs.Length);
-            return new QueuedPublication(job, parent, NotBefore: 0, Part: part) { Posting = sent };
-        }
     }
 
     /// <summary>The transactions of a checkpoint in the order in which they are sent: its own is the last.</summary>
     private IEnumerable<QueuedPublication> TransactionsOf(PublicationRequest request)
     {
-        PublicationPayload payload = request.Payload;
-        for (int part = payload.Parts; part >= 0; part--)
-        {
-            PublicationPart? ahead = part > 0 ? new PublicationPart(payload.Header.Hash, part) : null;
-            ulong gas = part > 0 || payload.Invalidation.IsEmpty ? _options.GasLimit : _options.InvalidatingGasLimit;
-            PublicationJob job = new(
-                ahead?.Id ?? payload.Header.Hash,
-                payload.Header.Slot,
-                request.Deadline,
-                part > 0 ? gas : gas + ((ulong)payload.Parts * GasLimits.Osaka.PerPart),
-                (payload with { Part = part }).OwnBlobs.Length);
-            yield return new QueuedPublication(job, payload.Header.Parent, request.NotBefore, part > 0 ? null : payload.InvalidateFirst, ahead);
-        }
+        (PublicationPayload payload, PostingCall call) = (request.Payload, request.Payload.CallOn(default));
+        ulong gas = (payload.Invalidation.IsEmpty ? _options.GasLimit : _options.InvalidatingGasLimit)
+            + ((ulong)call.Parts * GasLimits.Osaka.PerPart);
+        PublicationJob job =
+            new(request.Header.Hash, request.Header.Slot, request.Deadline, gas, call.BlobsOf(0).Length);
+        QueuedPublication own = new(job, payload.Header.Parent, request.NotBefore, payload.InvalidateFirst);
+        return call.Ahead.Select(part => PartOf(own, part, call.BlobsOf(part).Length)).Append(own);
+    }
+
+    /// <summary>A transaction that posts blobs ahead of another one, within that one's window.</summary>
+    private QueuedPublication PartOf(QueuedPublication own, int index, int blobs)
+    {
+        PublicationPart part = new(own.Checkpoint, index);
+        PublicationJob job = own.Job with { Checkpoint = part.Id, GasLimit = _options.GasLimit, Blobs = blobs };
+        return new QueuedPublication(job, own.Parent, own.NotBefore, Part: part);
     }
 
     /// <summary>Only who publishes changes lanes. Those of a ledger that was read again are the same where their encoding is.</summary>

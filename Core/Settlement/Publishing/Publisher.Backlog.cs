@@ -6,7 +6,6 @@ using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
-using Cloud.L1.Transactions;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Publishing;
@@ -148,7 +147,11 @@ public sealed partial class Publisher
                     .SimulateAsync(posting.Calldata, posting.Blobs, view, cancellationToken).ConfigureAwait(false);
                 if (outcome is not CallOutcome.Reverted reverted)
                 {
-                    await EstimateAsync(first, posting).ConfigureAwait(false);
+                    // Only the first posting has an estimate. The others, and one without it, use the table.
+                    if (!Begun().Contains(first.Checkpoint))
+                    {
+                        await EstimateAsync(first, posting.Calldata, posting.Blobs).ConfigureAwait(false);
+                    }
                 }
                 else if (ContractArtifact.Rollup.Explain(reverted.Data) is var error
                     && (error?.Name != "BlobsNotPosted" || !Chain.Transactions.Any(part => AwaitsPart(first, part))))
@@ -177,19 +180,6 @@ public sealed partial class Publisher
                     && mined.BlockNumber <= view.Head.Number
                     && (view.HashAt(mined.BlockNumber) ?? mined.BlockHash) == mined.BlockHash));
 
-        /// <summary>Only the first posting has an estimate. The others, and one without it, use the table.</summary>
-        private async Task EstimateAsync(QueuedPublication first, LockedPosting posting)
-        {
-            L1Call call = owner.CallOf(posting.Calldata, posting.Blobs);
-            if (!Begun().Contains(first.Checkpoint)
-                && await owner._client.EstimateGasAsync(call, cancellationToken).OrNullAsync().ConfigureAwait(false)
-                    is { } gas)
-            {
-                _estimates[first.Checkpoint] =
-                    GasLimits.WithMargin(gas, isCreation: false, view.Head.Fork, view.Head.GasLimit);
-            }
-        }
-
         private LockedPosting? PostingOf(Hash256 id) =>
             _ledger.Queue.FirstOrDefault(queued => queued.Job.Checkpoint == id)?.Posting;
 
@@ -197,21 +187,19 @@ public sealed partial class Publisher
 
         private async Task<L1Request?> RequestOfAsync(Hash256 id, LockedPosting posting)
         {
-            if (!owner._sidecars.TryGetValue(id, out BlobSidecar? sidecar))
+            ImmutableArray<Bytes>? blobs = owner._sidecars.GetValueOrDefault(id)?.Blobs;
+            if (blobs is null && owner._options.Backlog is { } backlog)
             {
-                if (owner._options.Backlog is not { } backlog
-                    || await backlog.Blobs.FindAsync(posting.Blobs, cancellationToken).ConfigureAwait(false)
-                        is not { } blobs)
-                {
-                    owner._withoutBlobs[id] = true;
-                    return null;
-                }
-
-                sidecar = await owner._options.BuildSidecarAsync(blobs, cancellationToken).ConfigureAwait(false);
-                owner.Keep(id, sidecar);
+                blobs = await backlog.Blobs.FindAsync(posting.Blobs, cancellationToken).ConfigureAwait(false);
             }
 
-            return new L1Request(owner._options.Rollup, posting.Calldata) { Sidecar = sidecar };
+            if (blobs is null)
+            {
+                owner._withoutBlobs[id] = true;
+                return null;
+            }
+
+            return await RequestOfAsync(id, posting.Calldata, blobs.Value).ConfigureAwait(false);
         }
     }
 }

@@ -176,10 +176,10 @@ public sealed partial class Publisher : IDisposable
                 {
                     held.Add(checkpoint);
                 }
-                else if (!included.Contains(checkpoint) && ParentOf(queued) is { } parent
+                else if (!included.Contains(checkpoint) && ParentOf(queued) is not null
                     && view.Head.Timestamp + Policy.L1BlockTime >= queued.NotBefore && !Policy.HasExpired(queued.Job, view.Head))
                 {
-                    await SimulateAsync(queued, parent, begun.Contains(checkpoint)).ConfigureAwait(false);
+                    await SimulateAsync(queued, begun.Contains(checkpoint)).ConfigureAwait(false);
                 }
             }
 
@@ -201,17 +201,19 @@ public sealed partial class Publisher : IDisposable
                 && _ready.Contains(queued.Job.Checkpoint) && !begun.Contains(queued.Job.Checkpoint))];
             if (view.Head.Fork == L1Fork.Unknown && parts is [var first, ..]
                 && await RequestOfAsync(first.Job, signed: null).ConfigureAwait(false) is { } request
-                && await EstimateAsync(first, owner._managers[0], request).ConfigureAwait(false) is { } gas)
+                && await EstimateAsync(first, request.Data, request.Sidecar!.VersionedHashes).ConfigureAwait(false)
+                    is { } gas)
             {
                 Array.ForEach(parts, part => _estimates[part.Job.Checkpoint] = gas);
             }
         }
 
         /// <summary>Where the endpoint gives no estimate, the table of <see cref="JobOf"/> serves.</summary>
-        private async Task<ulong?> EstimateAsync(QueuedPublication queued, TransactionManager manager, L1Request request) =>
-            await manager.EstimateAsync(request, view.Head, cancellationToken).OrNullAsync()
+        private async Task<ulong?> EstimateAsync(QueuedPublication queued, Bytes data, ImmutableArray<Hash256> blobs) =>
+            await owner._client.EstimateGasAsync(owner.CallOf(data, blobs), cancellationToken).OrNullAsync()
                 .ConfigureAwait(false) is { } gas
-                ? _estimates[queued.Job.Checkpoint] = gas
+                ? _estimates[queued.Job.Checkpoint] =
+                    GasLimits.WithMargin(gas, isCreation: false, view.Head.Fork, view.Head.GasLimit)
                 : null;
 
         /// <summary>A publication with the gas limit for the fork that L1 has now, not when it was queued.</summary>
@@ -232,7 +234,7 @@ public sealed partial class Publisher : IDisposable
             : view.State.Pending.Record.PayloadHash == queued.Parent ? view.State.Pending
             : null;
 
-        private async Task SimulateAsync(QueuedPublication queued, PostedCheckpoint parent, bool isBegun)
+        private async Task SimulateAsync(QueuedPublication queued, bool isBegun)
         {
             // Not even simulated: whoever sees the proposer's signature can post it.
             if (owner._options.Calls?.Refuse(view.State, queued.Job.Slot, queued.Job.Checkpoint, queued.Parent)
@@ -242,25 +244,18 @@ public sealed partial class Publisher : IDisposable
                 return;
             }
 
-            if (await owner.Queue.FindAsync(queued.Job.Checkpoint, cancellationToken).ConfigureAwait(false) is not { } payload)
+            if (await RequestOfAsync(queued.Job, signed: null).ConfigureAwait(false)
+                is not { Data: var data, Sidecar.VersionedHashes: var blobs })
             {
-                _alarms.Add(new LaneAlarm.PayloadMissing(queued.Job.Slot));
                 return;
             }
 
-            BlobSidecar sidecar = await SidecarAsync(queued.Job.Checkpoint, payload).ConfigureAwait(false);
-
-            // Some nodes want to see the money for the blobs also in a simulation.
-            TransactionManager richest = owner._managers.MaxBy(manager => owner._keys[manager.Address].Balance)!;
-            L1Request request = new(owner._options.Rollup, payload.Calldata(parent.Record.BlobsHash)) { Sidecar = sidecar };
-            CallOutcome outcome = await owner._client
-                .CallAsync(request.ToCall(richest.Address), BlockTag.Of(view.Head.Number), cancellationToken)
-                .ConfigureAwait(false);
+            CallOutcome outcome = await owner.SimulateAsync(data, blobs, view, cancellationToken).ConfigureAwait(false);
             if (outcome is not CallOutcome.Reverted reverted)
             {
                 if (!isBegun)
                 {
-                    await EstimateAsync(queued, richest, request).ConfigureAwait(false);
+                    await EstimateAsync(queued, data, blobs).ConfigureAwait(false);
                 }
 
                 _ready.Add(queued.Job.Checkpoint);
@@ -270,7 +265,7 @@ public sealed partial class Publisher : IDisposable
             ContractError? error = ContractArtifact.Rollup.Explain(reverted.Data);
 
             // Its other blobs are on their way.
-            if (error?.Name == "BlobsNotPosted" && payload.Parts > 0)
+            if (error?.Name == "BlobsNotPosted")
             {
                 return;
             }
@@ -487,32 +482,34 @@ public sealed partial class Publisher : IDisposable
                 return await RequestOfAsync(job.Checkpoint, posting).ConfigureAwait(false);
             }
 
-            if (await owner.Queue.FindAsync(job.Checkpoint, cancellationToken).ConfigureAwait(false) is not { } payload)
+            if (await owner.Queue.FindAsync(queued?.Checkpoint ?? job.Checkpoint, cancellationToken)
+                .ConfigureAwait(false) is not { } payload)
             {
                 _alarms.Add(new LaneAlarm.PayloadMissing(job.Slot));
                 return null;
             }
 
+            PostedCheckpoint? parent = queued is null ? null : ParentOf(queued);
+            PostingCall call = payload.CallOn(parent?.Record.BlobsHash ?? default);
+            int part = queued?.Part?.Index ?? 0;
+
             // Where the parent is out of the chain at present, the calldata of the attempt before names the one that it had.
-            Bytes data = payload.Part > 0 ? payload.Calldata(default)
-                : queued is not null && ParentOf(queued) is { } parent ? payload.Calldata(parent.Record.BlobsHash)
+            Bytes data = part > 0 || parent is not null ? call.CalldataOf(part)
                 : signed?.Attempts.LastOrDefault(attempt => !attempt.IsCancel && attempt.Hash is not null)?.Data ?? default;
-            return data.IsEmpty ? null : new L1Request(owner._options.Rollup, data)
-            {
-                Sidecar = await SidecarAsync(job.Checkpoint, payload).ConfigureAwait(false),
-            };
+            return data.IsEmpty
+                ? null
+                : await RequestOfAsync(job.Checkpoint, data, call.BlobsOf(part)).ConfigureAwait(false);
         }
 
-        private async Task<BlobSidecar> SidecarAsync(Hash256 publication, PublicationPayload payload)
+        private async Task<L1Request> RequestOfAsync(Hash256 id, Bytes data, ImmutableArray<Bytes> blobs)
         {
-            if (!owner._sidecars.TryGetValue(publication, out BlobSidecar? sidecar))
+            if (!owner._sidecars.TryGetValue(id, out BlobSidecar? sidecar))
             {
-                sidecar = await owner._options.BuildSidecarAsync(payload.OwnBlobs, cancellationToken)
-                    .ConfigureAwait(false);
-                owner.Keep(publication, sidecar);
+                sidecar = await owner._options.BuildSidecarAsync(blobs, cancellationToken).ConfigureAwait(false);
+                owner.Keep(id, sidecar);
             }
 
-            return sidecar;
+            return new L1Request(owner._options.Rollup, data) { Sidecar = sidecar };
         }
     }
 }

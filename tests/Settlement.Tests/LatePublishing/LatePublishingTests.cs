@@ -216,7 +216,7 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
         await _rollup.SendAsync(
             _rollup.ProposeWith(header, Sidecars.One.VersionedHashes, Anvil.RichKey, votes), sidecar: Sidecars.One);
         IL1Signer validator = Assert.IsType<KeyResult.Loaded>(LocalSigner.Create(_rollup.ValidatorKeys[0])).Signer;
-        CheckpointRepairer repairer = Repairer(Poster("stranger", PostingCall.SignerOf(validator)));
+        CheckpointRepairer repairer = Repairer(Poster("stranger", LatePublication.SignerOf(validator)));
         Assert.IsType<LateStep.Posted>(await RepairAsync(repairer, 1));
         Assert.Equal(
             CheckpointRecord.HashOfBlobs(Sidecars.Of([.. _locked[1].Blobs]).VersionedHashes.AsSpan()),

@@ -71,7 +71,7 @@ internal sealed class SimulatedPublisher(
             {
                 if (_running.TryAdd(queued.Job.Checkpoint, true))
                 {
-                    _ = Post(queued.Job);
+                    _ = Post(queued.Job, queued.Checkpoint);
                 }
             }
         }
@@ -81,13 +81,13 @@ internal sealed class SimulatedPublisher(
         }
     }
 
-    private async Task Post(PublicationJob job)
+    private async Task Post(PublicationJob job, Hash256 checkpoint)
     {
         while (!_isStopped)
         {
             try
             {
-                if (await queue.FindAsync(job.Checkpoint) is { } payload)
+                if (await queue.FindAsync(checkpoint) is { } payload)
                 {
                     bool hasLanded = await l1.PublishAsync(payload);
                     PublicationRecord record = new(job, hasLanded ? PublicationEnd.Landed : PublicationEnd.Expired, [], null, "");
