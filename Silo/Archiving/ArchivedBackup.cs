@@ -38,7 +38,7 @@ internal sealed class ArchivedBackup(ArchiveStore store, string folder, RollupDe
     public IEnumerable<DutyLoop> Loops() =>
     [
         DutyLoop.Every("archive-backup", Interval, TimeProvider.System, CopyAsync)
-            with { Alarm = NodeArchive.NotArchived },
+            with { Alarm = ArchiveAccess.NotArchived },
     ];
 
     /// <summary>Adds to the folder what the backup has and the folder lacks. Repeating it changes nothing.</summary>

@@ -27,7 +27,7 @@ internal sealed class ArchivedIncidents(NodeArchive archive, string folder, stri
     public IEnumerable<DutyLoop> Loops() =>
     [
         DutyLoop.Every("archive-incidents", pause, Time, CopyAsync)
-            with { WaitsFirst = true, Alarm = NodeArchive.NotArchived },
+            with { WaitsFirst = true, Alarm = ArchiveAccess.NotArchived },
     ];
 
     /// <summary>A process without a lasting disk would otherwise lose its last incidents at each restart.</summary>

@@ -126,7 +126,7 @@ internal sealed partial class NodeSync(
     {
         List<(string Name, LockCertificate? Lock)> found = archive is null
             ? []
-            : await archive.ReadLocksAsync(replica.View.SettledSlot, replica.View.Locks, token).ConfigureAwait(false);
+            : await archive.Locks.ReadAsync(replica.View.SettledSlot, replica.View.Locks, token).ConfigureAwait(false);
 
         // An old copy's stored view of L1 lacks the newer committees. So this waits for L1, as a first start does.
         while (!l1.HasReadL1 && found.Exists(one => one.Lock is { } held && !redrawn.IsValid(held, l1.View!)))

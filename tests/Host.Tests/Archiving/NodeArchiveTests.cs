@@ -50,16 +50,16 @@ public sealed class NodeArchiveTests : IDisposable
     {
         Assert.True(await (await StartAsync("node")).KeepAsync(Lock, Token));
         NodeArchive next = await StartAsync("node");
-        Assert.Equal(Lock.Checkpoint, Assert.Single(await next.ReadLocksAsync(6, [], Token)).Lock!.Checkpoint);
-        Assert.Empty(await next.ReadLocksAsync(7, [], Token));
-        Assert.Empty(await next.ReadLocksAsync(null, [Lock], Token));
+        Assert.Equal(Lock.Checkpoint, Assert.Single(await next.Locks.ReadAsync(6, [], Token)).Lock!.Checkpoint);
+        Assert.Empty(await next.Locks.ReadAsync(7, [], Token));
+        Assert.Empty(await next.Locks.ReadAsync(null, [Lock], Token));
 
         // A link to itself fails as a lost mount does.
         string file = Assert.Single(Directory.GetFiles(Path.Combine(Archive, "node/locks")));
         File.Delete(file);
         File.CreateSymbolicLink(file, file);
         long begin = TimeProvider.System.GetTimestamp();
-        await Assert.ThrowsAsync<StorageException>(() => next.ReadLocksAsync(null, [], Token));
+        await Assert.ThrowsAsync<StorageException>(() => next.Locks.ReadAsync(null, [], Token));
         Assert.InRange(TimeProvider.System.GetElapsedTime(begin).TotalSeconds, 60, 70);
         Assert.Equal("The archive does not answer.", Assert.Single(_alarms.Active).Cause);
     }
