@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Cloud.Deployment.Folders;
-using Cloud.Deployment.Provisioning;
 using Cloud.Ethereum.Primitives;
 using Cloud.Harness;
 using Cloud.L1.Keys;

@@ -47,7 +47,8 @@ public sealed class BackupFileTests : IDisposable
     [Fact]
     public async Task A_removed_rollups_backup_goes_beside_that_of_another()
     {
-        RollupBackup.Create(FleetListTests.Store(Path.Combine(_folder, "dairy"), 2, 7357), Backup);
+        string other = FleetListTests.Store(Path.Combine(_folder, "dairy"), 2, 7357);
+        RollupBackup.Write(Backup, RollupBackup.Read(other), null);
         byte[] kept = File.ReadAllBytes(Backup);
         string hosted = Path.Combine(_folder, "hosted");
         FleetListTests.Store(Path.Combine(hosted, "bakery"), 1, 7357);
@@ -62,7 +63,7 @@ public sealed class BackupFileTests : IDisposable
         Assert.Equal(1, code);
         string beside = Assert.Single(Directory.GetFiles(_folder, "bakery-*.tar.gz"));
         Assert.Contains(beside, errors, StringComparison.Ordinal);
-        RollupBackup.Restore(beside, Path.Combine(_folder, "restored"), DateTimeOffset.UtcNow);
+        RollupBackup.Restore(beside, Path.Combine(_folder, "restored"), DateTimeOffset.UtcNow, []);
     }
 
     [Fact]
@@ -74,7 +75,7 @@ public sealed class BackupFileTests : IDisposable
         TenantArchive tenants = TenantArchive.Of(TenantConfig.Empty with { Keys = [wallet, admin] });
         File.WriteAllText(
             Path.Combine(bakery, RollupBackup.TenantsFile), JsonSerializer.Serialize(tenants, TenantArchive.Json));
-        RollupBackup.Create(bakery, Backup);
+        RollupBackup.Write(Backup, RollupBackup.Read(bakery), null);
 
         string restored = Path.Combine(_folder, "restored");
         (int code, string output, _) = await Launch.Cloud("restore", Backup, "--data", restored).RunAsync(_token);

@@ -6,6 +6,7 @@ using Cloud.Deployment.Validators;
 using Cloud.Ethereum.Primitives;
 using Cloud.Gateway.Operators;
 using Cloud.Grains.Interfaces.Validators;
+using Cloud.Harness;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;

@@ -115,8 +115,8 @@ public sealed class KeysElsewhereTests : IDisposable
 
         // What it brought and cost is in a backup.
         (string data, string restored, string backup) = (Path.Combine(_folder, "data"), Path.Combine(_folder, "restored"), Path.Combine(_folder, "backup.tar.gz"));
-        RollupBackup.Create(data, backup);
-        RollupBackup.Restore(backup, restored, TimeProvider.System.GetUtcNow());
+        RollupBackup.Write(backup, RollupBackup.Read(data), null);
+        RollupBackup.Restore(backup, restored, TimeProvider.System.GetUtcNow(), []);
         Assert.All((string[])[RollupKeys.FileName, RollupBackup.PaymentsFile], name => Assert.Equal(File.ReadAllBytes(Path.Combine(data, name)), File.ReadAllBytes(Path.Combine(restored, name))));
 
         while (host.Replica.View.Tips.Checkpointed.Number == 0)

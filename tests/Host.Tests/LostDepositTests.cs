@@ -1,7 +1,7 @@
 using Cloud.Deployment.Folders;
-using Cloud.Deployment.Provisioning;
 using Cloud.Ethereum.Primitives;
 using Cloud.Execution.State;
+using Cloud.Harness;
 using Cloud.Host.Tests.Repair;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Deposits;

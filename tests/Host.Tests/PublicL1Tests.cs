@@ -258,7 +258,7 @@ public sealed class PublicL1Tests : IAsyncLifetime
         Assert.Equal((0UL, false), (await _safe.SentAsync(Payer), File.Exists(backup)));
 
         // A backup of an earlier release has plain keys.
-        RollupBackup.Create(Data, backup);
+        RollupBackup.Write(backup, RollupBackup.Read(Data), null);
         string restored = Path.Combine(_safe.Folder, "restored");
         string[] restore = ["restore", backup, "--data", restored];
         Assert.Contains(PasswordVariable, (await _safe.CloudAsync(restore)).Errors, StringComparison.Ordinal);

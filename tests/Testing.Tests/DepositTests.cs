@@ -1,7 +1,7 @@
-using Cloud.Deployment.Provisioning;
 using Cloud.Ethereum.Primitives;
 using Cloud.Ethereum.Transactions;
 using Cloud.Execution.State;
+using Cloud.Harness;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Deposits;
 using Cloud.Replica.Statuses;

@@ -50,7 +50,7 @@ public sealed class EthereumTimesTests(ITestOutputHelper output) : IDisposable
         Hash256 hash;
         await using (PreconfCloud cloud = await PreconfCloud.StartAsync(options, Cancel))
         {
-            RollupBackup.Create(cloud.DataFolder, backup);
+            await File.WriteAllBytesAsync(backup, RollupBackup.Read(cloud.DataFolder), Cancel);
             using LoadRun run = new(cloud, new LoadOptions { Duration = TimeSpan.FromSeconds(seconds), Rate = 5 });
             LoadReport report = await run.RunAsync(step => output.WriteLine(step), Cancel);
             output.WriteLine(report.ToJson());
@@ -62,7 +62,7 @@ public sealed class EthereumTimesTests(ITestOutputHelper output) : IDisposable
         }
 
         string restored = Path.Combine(_folder, "restored");
-        RollupBackup.Restore(backup, restored, TimeProvider.System.GetUtcNow());
+        RollupBackup.Restore(backup, restored, TimeProvider.System.GetUtcNow(), []);
         await using PreconfCloud again = await PreconfCloud.StartAsync(options with { DataFolder = restored }, Cancel);
         while (again.Replica.View.Tips.Checkpointed.Number < height)
         {

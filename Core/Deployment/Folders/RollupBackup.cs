@@ -28,16 +28,6 @@ public static class RollupBackup
     private static readonly string[] Optional =
         [PaymentsFile, TenantsFile, HostingFile, BuilderSecretFile, ArchiveFile];
 
-    /// <summary>Copies a rollup. The process that runs it may go on.</summary>
-    /// <param name="dataFolder">Its data folder.</param>
-    /// <param name="file">The backup; only its owner may read it.</param>
-    /// <exception cref="StorageException">The folder holds no rollup, or the file has other keys.</exception>
-    public static void Create(string dataFolder, string file)
-    {
-        ArgumentNullException.ThrowIfNull(file);
-        Write(file, Read(dataFolder), null);
-    }
-
     /// <summary>Writes a backup. A file may be the only copy of a key, so none may be lost by this.</summary>
     /// <param name="file">The backup's file.</param>
     /// <param name="backup">Its new content.</param>
@@ -83,17 +73,7 @@ public static class RollupBackup
     /// <param name="file">The backup.</param>
     /// <param name="dataFolder">A folder that holds no rollup.</param>
     /// <param name="now">The time. Whoever runs the rollup elsewhere has stopped before it.</param>
-    /// <returns>The rollup, and the first slot in which it signs.</returns>
-    /// <exception cref="StorageException">The file is no backup, or the folder holds a rollup.</exception>
-    public static (RollupDeployment Deployment, ulong SignFrom) Restore(
-        string file, string dataFolder, DateTimeOffset now) =>
-        Restore(file, dataFolder, now, []);
-
-    /// <summary>The same, with further files that the archive may have beside the backup's.</summary>
-    /// <param name="file">The backup.</param>
-    /// <param name="dataFolder">A folder that holds no rollup.</param>
-    /// <param name="now">The time. Whoever runs the rollup elsewhere has stopped before it.</param>
-    /// <param name="further">Names of those files.</param>
+    /// <param name="further">Names of further files that the archive may have beside the backup's.</param>
     /// <param name="password">Opens an encrypted backup, and encrypts plain keys of a rollup on a public L1.</param>
     /// <returns>The rollup, and the first slot in which it signs.</returns>
     /// <exception cref="StorageException">The file is no backup, or the folder holds a rollup.</exception>

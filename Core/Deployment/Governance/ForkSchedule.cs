@@ -19,7 +19,6 @@ public sealed class ForkSchedule
     public ForkSchedule(ChainConfig genesis, ImmutableArray<L2Fork> forks, ulong fixedUntil)
     {
         ArgumentNullException.ThrowIfNull(genesis);
-        Forks = forks;
         FixedUntil = fixedUntil;
         Unknown = forks.Where(static fork => !fork.IsKnown).MinBy(static fork => fork.Time);
         _capacities =
@@ -41,9 +40,6 @@ public sealed class ForkSchedule
 
     /// <summary>The rules for the EVM.</summary>
     public ChainConfig Chain { get; }
-
-    /// <summary>The contract's list.</summary>
-    public ImmutableArray<L2Fork> Forks { get; }
 
     /// <summary>Unix seconds before which governance can no longer change the list.</summary>
     public ulong FixedUntil { get; }

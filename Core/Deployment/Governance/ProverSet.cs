@@ -24,10 +24,7 @@ public sealed record ProverSet(ImmutableArray<Address> Provers, ulong Threshold)
     /// <summary>The provers that run the second one.</summary>
     public ImmutableArray<Address> Second => Provers[^SecondCount..];
 
-    /// <summary>Calldata with which <see cref="TokenBridge.Deployer"/> creates the verifier.</summary>
-    public Bytes Creation => CreationOf().Call.Data;
-
-    /// <summary>Where <see cref="Creation"/> puts the verifier. No other code can be at this address.</summary>
+    /// <summary>Where <see cref="TokenBridge.Deployer"/> puts the verifier. No other code can be there.</summary>
     public Address Verifier => CreationOf().Address;
 
     internal long FirstThreshold => (long)Threshold - SecondThreshold;

@@ -245,6 +245,16 @@ internal sealed class DeploymentRun(
 
     private L1Sender SenderOf(DeploymentStep step) => step is DeploymentStep.Deposit ? keeper : payer;
 
+    internal static L1Request PartRequest(RollupContracts contracts, RollupPart part, RollupParameters parameters)
+    {
+        (Address? to, Bytes data) = contracts.Creation(part, parameters);
+        return new L1Request(to, data);
+    }
+
+    /// <summary>A deposit with the gas of a transfer on the L2.</summary>
+    internal static L1Request DepositRequest(Address rollup, Address to, UInt256 value) =>
+        new(rollup, RollupCalls.Deposit(to, 21_000, []), value);
+
     private L1Request RequestOf(DeploymentStep step) => step switch
     {
         DeploymentStep.Fund fund => new(fund.Receiver(keys), default, fund.Value),
@@ -253,10 +263,10 @@ internal sealed class DeploymentRun(
         DeploymentStep.Standby => new(null, plan.Safeguards.Standby.CodeOf(Record.Contract)),
         DeploymentStep.Treasury => new(null, TreasuryCalls.Creation(
             Contracts.Rollup, plan.FeeRecipient ?? plan.Owner ?? payer.Address, FeeTerms.Default, Payees())),
-        DeploymentStep.Create create => RollupDeployer.PartRequest(Contracts, create.Part, ParametersOf(create.Part)),
+        DeploymentStep.Create create => PartRequest(Contracts, create.Part, ParametersOf(create.Part)),
         DeploymentStep.Register register => new(Contracts.Rollup, Record.Registrations[register.Index], register.Value),
         DeploymentStep.Warm warm => new(Contracts.Rollup, RollupAbi.WarmRing(warm.From, warm.To)),
-        DeploymentStep.Deposit deposit => RollupDeployer.DepositRequest(Contracts.Rollup, deposit.To, deposit.Amount),
+        DeploymentStep.Deposit deposit => DepositRequest(Contracts.Rollup, deposit.To, deposit.Amount),
         DeploymentStep.Publish => new(Contracts.Rollup, GenesisRecord.Publish(Genesis!)),
         DeploymentStep.LimitSeats limit => new(Contracts.Rollup, RollupAbi.LimitSeats((ulong)limit.Seats)),
         DeploymentStep.Draw => new(Contracts.Rollup, RollupAbi.SetUpEpoch),

@@ -7,7 +7,6 @@ using Cloud.Ethereum.Primitives;
 using Cloud.Execution.Processing;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
-using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
@@ -67,15 +66,6 @@ public sealed class RollupProvisioner
         return GenesisFile.Parse(GenesisFile.Write(genesis)) is GenesisReading.Refused refused
             ? refused.Faults
             : genesis.Validate();
-    }
-
-    /// <summary>Time for a deployment on an L1 whose blocks nobody makes to order, with blocks to spare.</summary>
-    /// <param name="plan">The plan.</param>
-    /// <returns>The time from L1's newest block to a genesis by which the validators are registered.</returns>
-    public static TimeSpan TimeFor(RollupPlan plan)
-    {
-        ArgumentNullException.ThrowIfNull(plan);
-        return plan.L1Slot * (2 * (plan.CommitteeSize + RollupContracts.Order.Length + 2));
     }
 
     /// <summary>Deploys, and keeps no record: a call after a failure begins anew.</summary>

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Cloud.Deployment.Governance;
-using Cloud.Deployment.Provisioning;
 using Cloud.Ethereum.Crypto;
 using Cloud.Ethereum.Primitives;
 using Cloud.L1.Abi;
@@ -108,13 +107,24 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
         }
 
         // No view says that a key has left before. The sender's simulation does, and nothing is paid then.
-        SenderOutcome outcome = await new RollupDeployer(payer)
-            .RegisterAsync(rollup, chainId, stake, validator, withdrawer ?? Payer, cancellationToken)
-            .ConfigureAwait(false);
+        SenderOutcome outcome = await SendAsync(withdrawer ?? Payer).ConfigureAwait(false);
         return outcome is SenderOutcome.NotSent { RevertData: { } revert }
             && ContractArtifact.Rollup.Explain(revert)?.Name == "RegistrationReplayed"
                 ? new ValidatorOutcome.Refused(ValidatorRefusal.IsReplayed, found, Payer)
                 : await ReportAsync(validator.Address, outcome, cancellationToken).ConfigureAwait(false);
+
+        async Task<SenderOutcome> SendAsync(Address refunded)
+        {
+            byte[] consent = RollupDigests.Registration(chainId, rollup, refunded);
+            SigningOutcome signing = await validator.SignAsync(consent, cancellationToken).ConfigureAwait(false);
+            if (signing is not SigningOutcome.Signed signed)
+            {
+                return new SenderOutcome.NotSent(((SigningOutcome.Failed)signing).Message);
+            }
+
+            Bytes call = RollupCalls.Register(refunded, CompactSignature.From(signed.Signature));
+            return await payer.SendAsync(new L1Request(rollup, call, stake), cancellationToken).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Begins a validator's exit, unless too few would stay. It signs until its last seat ends.</summary>

@@ -47,17 +47,12 @@ public sealed class L1HeadTracker
     /// <returns>The block; null where it is not remembered.</returns>
     public L1Block? At(ulong number) => _chain.Count > 0 && number >= _chain[0].Number && number <= _chain[^1].Number ? _chain[(int)(number - _chain[0].Number)] : null;
 
-    /// <summary>Looks at the head once.</summary>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The change; empty where there is none. A failure of L1 changes nothing.</returns>
-    public Task<L1HeadChange> PollAsync(CancellationToken cancellationToken = default) =>
-        PollAsync(0, ulong.MaxValue, DateTimeOffset.MaxValue, cancellationToken);
-
     /// <summary>Looks at the chain up to a height, so that a gap of any length can be closed piece by piece.</summary>
     /// <param name="final">Height of a final block. Only a current head of another chain may be below it.</param>
     /// <param name="highest">The height.</param>
     /// <param name="now">The time by which L1's blocks are made.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The change; empty where there is none. A failure of L1 changes nothing.</returns>
     internal async Task<L1HeadChange> PollAsync(
         ulong final, ulong highest, DateTimeOffset now, CancellationToken cancellationToken)
     {

@@ -24,15 +24,6 @@ public sealed class ContractCaller(L1Sender sender, IL1Client client, Address co
         Bytes data, BlobSidecar? sidecar = null, CancellationToken cancellationToken = default) =>
         SendAsync(new L1Request(contract, data) { Sidecar = sidecar }, cancellationToken);
 
-    /// <summary>Sends a transaction with a fixed gas limit, and waits for it.</summary>
-    /// <param name="data">Calldata.</param>
-    /// <param name="gasLimit">Most gas that it may use.</param>
-    /// <param name="sidecar">Its blobs; null for none.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>What became of it.</returns>
-    public Task<ContractCallOutcome> SendAsync(Bytes data, ulong gasLimit, BlobSidecar? sidecar = null, CancellationToken cancellationToken = default) =>
-        SendAsync(new L1Request(contract, data) { Sidecar = sidecar, GasLimit = gasLimit }, cancellationToken);
-
     /// <summary>Simulates a call on the newest block, which costs nothing.</summary>
     /// <returns>Why it would not be mined; null where the contract takes it.</returns>
     internal Task<ContractCallOutcome?> FindObstacleAsync(

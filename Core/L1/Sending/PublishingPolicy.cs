@@ -61,46 +61,6 @@ public sealed record PublishingPolicy
     /// </summary>
     public ulong MarginBlocks { get; init; } = 2;
 
-    /// <summary>Checks the values.</summary>
-    /// <returns>A sentence for each that breaks its rule; none where all are good.</returns>
-    public IEnumerable<string> Check()
-    {
-        if (MaxInFlight is < 1 or > 16)
-        {
-            yield return $"MaxInFlight is {MaxInFlight}; it is from 1 to 16.";
-        }
-
-        if (MinTip.IsZero || MaxTip < MinTip)
-        {
-            yield return $"MinTip is {MinTip} wei; it is from 1 to MaxTip, {MaxTip}.";
-        }
-
-        if (MaxFeeCap < MinTip * 2UL)
-        {
-            yield return $"MaxFeeCap is {MaxFeeCap} wei; it is at least twice MinTip, {MinTip}.";
-        }
-
-        if (MaxBlobFeeCap < MinBlobFeeCap)
-        {
-            yield return $"MaxBlobFeeCap is {MaxBlobFeeCap} wei; it is at least MinBlobFeeCap, {MinBlobFeeCap}.";
-        }
-
-        if (RetryBlocks == 0)
-        {
-            yield return "RetryBlocks is 0; it is at least 1.";
-        }
-
-        if (LostBlocks == 0)
-        {
-            yield return "LostBlocks is 0; it is at least 1.";
-        }
-
-        if (L1BlockTime == 0)
-        {
-            yield return "L1BlockTime is 0; it is at least 1 second.";
-        }
-    }
-
     /// <summary>A first bid: room for the base fee to double.</summary>
     /// <param name="market">What L1 charges.</param>
     /// <returns>The bid, not above the ceilings.</returns>

@@ -44,9 +44,6 @@ public sealed record L1Transaction
     /// <summary>The blobs; null for none.</summary>
     public BlobSidecar? Sidecar { get; init; }
 
-    /// <summary>Wei that it can cost at most: what the pool wants to see on the account.</summary>
-    public UInt256 MaxCost => Value + (MaxFeePerGas * GasLimit) + (MaxFeePerBlobGas * (BlobSidecar.GasPerBlob * (ulong)(Sidecar?.Blobs.Length ?? 0)));
-
     /// <summary>What is signed: the type and the unsigned fields. A signer hashes it with Keccak-256.</summary>
     /// <returns>The message.</returns>
     /// <exception cref="InvalidOperationException">A transaction with blobs and without a receiver.</exception>

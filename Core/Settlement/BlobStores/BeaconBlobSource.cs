@@ -10,7 +10,7 @@ public sealed class BeaconBlobSource : IBlobSource, IDisposable
     private volatile BeaconEndpoint _working;
 
     /// <summary>Makes a source.</summary>
-    /// <param name="options">Settings that passed <see cref="BeaconOptions.Check"/>.</param>
+    /// <param name="options">How the nodes are reached.</param>
     /// <param name="time">The clock of time-outs.</param>
     public BeaconBlobSource(BeaconOptions options, TimeProvider time)
     {

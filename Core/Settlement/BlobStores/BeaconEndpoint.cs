@@ -33,7 +33,7 @@ internal sealed class BeaconEndpoint : IBlobSource, IDisposable
     private Dialect? _dialect;
 
     /// <summary>Makes a source.</summary>
-    /// <param name="options">Settings that passed <see cref="BeaconOptions.Check"/>.</param>
+    /// <param name="options">How it is reached.</param>
     /// <param name="time">The clock of time-outs.</param>
     public BeaconEndpoint(BeaconOptions options, TimeProvider time)
     {

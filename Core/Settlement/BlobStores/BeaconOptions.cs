@@ -17,24 +17,4 @@ public sealed record BeaconOptions
 
     /// <summary>How long one request may take; from 100 ms to 5 min.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(20);
-
-    /// <summary>Checks the values.</summary>
-    /// <returns>A sentence for each that breaks its rule; none where all are good.</returns>
-    public IEnumerable<string> Check()
-    {
-        if (!Endpoint.IsAbsoluteUri || (Endpoint.Scheme != Uri.UriSchemeHttp && Endpoint.Scheme != Uri.UriSchemeHttps))
-        {
-            yield return $"Endpoint is '{Endpoint}'; it is an http or https address.";
-        }
-
-        if (SecondsPerSlot == 0)
-        {
-            yield return "SecondsPerSlot is 0; it is 12 on Ethereum.";
-        }
-
-        if (RequestTimeout < TimeSpan.FromMilliseconds(100) || RequestTimeout > TimeSpan.FromMinutes(5))
-        {
-            yield return $"RequestTimeout is {RequestTimeout}; it is from 100 ms to 5 min.";
-        }
-    }
 }

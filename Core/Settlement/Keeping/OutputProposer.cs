@@ -16,7 +16,7 @@ using Cloud.Settlement.Watching;
 namespace Cloud.Settlement.Keeping;
 
 /// <summary>Tells the portal of the withdrawals in each proven state, after which users need nobody's help.</summary>
-/// <remarks>Anybody may run one. One thread may tick while another calls <see cref="Learn(Follower)"/>.</remarks>
+/// <remarks>Anybody may run one. One thread may tick while another calls <see cref="Learn"/>.</remarks>
 public sealed class OutputProposer
 {
     // More proofs than the default challenge period has, within which a veto can make any of them the last good one.
@@ -53,9 +53,7 @@ public sealed class OutputProposer
 
     /// <summary>Keeps what outputs will need of the states that a follower has.</summary>
     /// <param name="follower">Has rebuilt checkpoints from L1. Call it after each of its steps, on their thread.</param>
-    public void Learn(Follower follower) => Learn(follower, []);
-
-    /// <summary>The same with the step's events, so that a proof gets its output although the next has come.</summary>
+    /// <param name="events">That step's, so that a proof gets its output although the next has come.</param>
     /// <remarks>A veto of the next one would otherwise hold the withdrawals of both.</remarks>
     internal void Learn(Follower follower, ImmutableArray<FollowerEvent> events)
     {
@@ -79,17 +77,6 @@ public sealed class OutputProposer
                 LookAhead(follower);
             }
         }
-    }
-
-    /// <summary>Learns from a follower, and then ticks with its view of L1.</summary>
-    /// <param name="follower">Has rebuilt the proven checkpoint from L1. Call it after each of its steps.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The checkpoint and what became of its transaction; null where nothing was due.</returns>
-    public async Task<(ulong Number, SenderOutcome Outcome)?> TickAsync(
-        Follower follower, CancellationToken cancellationToken = default)
-    {
-        Learn(follower);
-        return follower.View is { } view ? await TickAsync(view, cancellationToken).ConfigureAwait(false) : null;
     }
 
     /// <summary>Proposes an output where a checkpoint is newly proven whose state has withdrawals that the one before had not, and waits for the transaction.</summary>

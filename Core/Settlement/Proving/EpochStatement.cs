@@ -24,11 +24,8 @@ public sealed record EpochStatement(ulong Proven, ulong To, CheckpointRecord Las
     /// <param name="proven">Number of the proven checkpoint.</param>
     /// <param name="clock">The contract's time.</param>
     /// <param name="timestamp">The newest L1 block's timestamp: an epoch is proven when no checkpoint can be added to it any more.</param>
+    /// <param name="overdue">The messages that the range must have; null for none.</param>
     /// <returns>The statement; null where no epoch is complete, or its checkpoints are not all followed.</returns>
-    public static EpochStatement? Of(ulong l1ChainId, in Address rollup, IReadOnlyList<FollowedCheckpoint> chain, ulong proven, RollupClock clock, ulong timestamp) =>
-        Of(l1ChainId, rollup, chain, proven, clock, timestamp, overdue: null);
-
-    /// <summary>The same for a range that must have some messages.</summary>
     internal static EpochStatement? Of(
         ulong l1ChainId,
         in Address rollup,

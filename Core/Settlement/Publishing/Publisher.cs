@@ -39,7 +39,7 @@ public sealed partial class Publisher : IDisposable
     /// <param name="client">L1.</param>
     /// <param name="signers">Keys that pay, each used for nothing else, at least one.</param>
     /// <param name="store">Its memory.</param>
-    /// <param name="options">Settings that passed <see cref="PublisherOptions.Check"/>.</param>
+    /// <param name="options">The rollup, and how much to pay.</param>
     public Publisher(IL1Client client, IEnumerable<IL1Signer> signers, IPublicationStore store, PublisherOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);

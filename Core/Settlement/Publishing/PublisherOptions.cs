@@ -53,39 +53,4 @@ public sealed record PublisherOptions
     internal Task<BlobSidecar> BuildSidecarAsync(IReadOnlyList<Bytes> blobs, CancellationToken token) => OmitsBlobProofs
         ? Task.FromResult(BlobSidecarBuilder.BuildUnproven(blobs))
         : BlobSidecarBuilder.BuildAsync(blobs, token);
-
-    /// <summary>Checks the values.</summary>
-    /// <returns>A sentence for each that breaks its rule; none where all are good.</returns>
-    public IEnumerable<string> Check()
-    {
-        foreach (string problem in Policy.Check())
-        {
-            yield return problem;
-        }
-
-        if (ChainId == 0)
-        {
-            yield return "ChainId is missing; 1 is Ethereum's main net.";
-        }
-
-        if (Rollup.IsZero)
-        {
-            yield return "Rollup is missing; it is the address of the rollup contract.";
-        }
-
-        if (GasLimit < 60_000 || InvalidatingGasLimit < GasLimit)
-        {
-            yield return $"GasLimit is {GasLimit} and InvalidatingGasLimit {InvalidatingGasLimit}; the first is at least 60,000, the second at least the first.";
-        }
-
-        if (MinRunway < 1)
-        {
-            yield return $"MinRunway is {MinRunway}; it is at least 1 publication.";
-        }
-
-        if (MaxQueue < 1)
-        {
-            yield return $"MaxQueue is {MaxQueue}; it is at least 1.";
-        }
-    }
 }

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
-using System.Runtime.ExceptionServices;
 using Cloud.Duties;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
@@ -17,7 +16,8 @@ using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Rollups;
 
-/// <summary>The real L1: what the contract does by its events, and the loop of the <see cref="Publisher"/>. Outside of a node, <see cref="RunAsync"/> must be running. Safe for several threads.</summary>
+/// <summary>The real L1: what the contract does by its events, and the loop of the <see cref="Publisher"/>.</summary>
+/// <remarks>Its owner runs its <see cref="Loops"/>. Safe for several threads.</remarks>
 public sealed partial class RollupL1 : IL1, IDisposable
 {
     private const int PackedKept = 8;
@@ -95,26 +95,6 @@ public sealed partial class RollupL1 : IL1, IDisposable
 
     /// <summary>L1 blocks that are still to be read before <see cref="View"/> is current.</summary>
     public ulong HistoryLeft => _watcher.View is null ? _watcher.Behind : 0;
-
-    /// <summary>Follows L1 and publishes, for a program that is no node.</summary>
-    /// <param name="cancellationToken">Ends it.</param>
-    /// <returns>Ends with the token, or with the first exception. Failures of L1 go to <see cref="Failed"/>.</returns>
-    public async Task RunAsync(CancellationToken cancellationToken)
-    {
-        using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Exception? first = null;
-        DutyRunner runner = LoneRunner.Of(_time, (_, exception) =>
-        {
-            Interlocked.CompareExchange(ref first, exception, null);
-            end.Cancel();
-        });
-        await runner.RepeatAllAsync(Loops(), _time, end.Token).ConfigureAwait(false);
-        _watcher.HasLoop = false;
-        if (first is not null)
-        {
-            ExceptionDispatchInfo.Throw(first);
-        }
-    }
 
     /// <summary>Polls L1 and publishes. These are two loops, so that L1 is followed while blobs are proven.</summary>
     internal DutyLoop[] Loops()

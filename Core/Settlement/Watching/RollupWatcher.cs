@@ -32,7 +32,7 @@ public sealed class RollupWatcher : IWatchSteps
 
     /// <summary>Makes a watcher that has read nothing yet.</summary>
     /// <param name="client">L1.</param>
-    /// <param name="options">Settings that passed <see cref="WatcherOptions.Check"/>.</param>
+    /// <param name="options">The rollup.</param>
     public RollupWatcher(IL1Client client, WatcherOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);

@@ -88,7 +88,7 @@ public sealed class StoredWatcher : IDisposable
     /// <summary>Opens a folder, and creates it if it is missing. Nothing is asked of L1 yet.</summary>
     /// <param name="folder">A folder for this watcher alone.</param>
     /// <param name="l1">L1.</param>
-    /// <param name="options">Settings that passed <see cref="WatcherOptions.Check"/>.</param>
+    /// <param name="options">The rollup.</param>
     /// <returns>The watcher, to be disposed.</returns>
     /// <exception cref="StorageException">The folder is in use, or its file cannot be opened.</exception>
     public static StoredWatcher Open(string folder, IL1Client l1, WatcherOptions options)
@@ -136,12 +136,9 @@ public sealed class StoredWatcher : IDisposable
 
     /// <summary>Stores the next range of the events before a snapshot, going back to the deployment.</summary>
     /// <param name="archive">Where to look for a range that L1 no longer serves; null for nowhere.</param>
+    /// <param name="reader">Reads a checkpoint whose calldata does not show its header; null for none.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Whether there was such a range. One caller at a time.</returns>
-    public Task<bool> ReadEarlierAsync(LogArchive? archive, CancellationToken cancellationToken) =>
-        ReadEarlierAsync(archive, null, cancellationToken);
-
-    /// <summary>The same, with a reader for a checkpoint whose calldata does not show its header.</summary>
     internal Task<bool> ReadEarlierAsync(
         LogArchive? archive, CheckpointReader? reader, CancellationToken cancellationToken) =>
         new EarlierEvents(_l1, this, archive, reader).ReadAsync(cancellationToken);

@@ -35,24 +35,4 @@ public sealed record WatcherOptions
 
     /// <summary>Height of the block at which a watcher begins that has read nothing.</summary>
     internal ulong StartBlock => Math.Max(DeploymentBlock, FirstBlock ?? 0);
-
-    /// <summary>Checks the values.</summary>
-    /// <returns>A sentence for each that breaks its rule; none where all are good.</returns>
-    public IEnumerable<string> Check()
-    {
-        if (Rollup.IsZero)
-        {
-            yield return "Rollup is missing; it is the address of the rollup contract.";
-        }
-
-        if (LogRange == 0)
-        {
-            yield return "LogRange is 0; it is at least 1 block.";
-        }
-
-        if (ReorgDepth < 2)
-        {
-            yield return $"ReorgDepth is {ReorgDepth}; it is at least 2 blocks.";
-        }
-    }
 }

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
-using Cloud.Deployment.Provisioning;
 using Cloud.Ethereum.Blocks;
 using Cloud.Ethereum.Crypto;
 using Cloud.Ethereum.Primitives;

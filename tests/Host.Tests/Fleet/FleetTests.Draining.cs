@@ -1,8 +1,8 @@
 using System.Net;
 using Cloud.Deployment.Folders;
-using Cloud.Deployment.Provisioning;
 using Cloud.Fleet;
 using Cloud.Grains.Publishing;
+using Cloud.Harness;
 using Cloud.L1.Sending;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Recovery;

@@ -122,8 +122,8 @@ public sealed partial class FleetTests
     {
         string folder = Path.Combine(_folder, "unpacked", "bakery");
         string zip = Path.Combine(_folder, "bakery.zip");
-        RollupBackup.Create(fleet.Find("bakery")!.Folder, zip);
-        RollupBackup.Restore(zip, folder, DateTimeOffset.UtcNow);
+        RollupBackup.Write(zip, RollupBackup.Read(fleet.Find("bakery")!.Folder), null);
+        RollupBackup.Restore(zip, folder, DateTimeOffset.UtcNow, []);
         File.WriteAllText(Path.Combine(folder, RollupHandover.KeysFile), "[]");
 
         string again = Repack("again");

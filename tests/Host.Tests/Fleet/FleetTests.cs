@@ -114,7 +114,7 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
         {
             string file = Path.Combine(_folder, $"{name}.tar.gz");
             await File.WriteAllBytesAsync(file, await DeployAsync(name, chain), _token);
-            RollupBackup.Restore(file, Path.Combine(folder, name), DateTimeOffset.UtcNow);
+            RollupBackup.Restore(file, Path.Combine(folder, name), DateTimeOffset.UtcNow, []);
         }
 
         await File.WriteAllTextAsync(Path.Combine(folder, "broken", "keys.json"), "{", _token);
@@ -203,7 +203,8 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
         RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(folder, RollupKeys.FileName), plan.CommitteeSize);
         RollupProvisioner provisioner = new(_l1.Client, AnvilProcess.ChainId, LocalL1.Rich, TimeSpan.FromMilliseconds(50), TimeProvider.System);
         L1Block head = (await _l1.Client.GetBlockAsync(BlockTag.Latest, _token))!;
-        DateTimeOffset genesis = DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp) + RollupProvisioner.TimeFor(plan);
+        DateTimeOffset genesis =
+            DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp) + RollupDeployer.TimeFor(plan);
         ProvisioningOutcome outcome = await provisioner.DeployAsync(plan, keys, genesis, null, null, _token);
         Assert.IsType<ProvisioningOutcome.Deployed>(outcome).Deployment.Save(folder);
         return RollupBackup.Read(folder);

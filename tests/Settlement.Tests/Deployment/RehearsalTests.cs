@@ -1,6 +1,6 @@
-using Cloud.Deployment.Provisioning;
 using Cloud.Ethereum.Crypto;
 using Cloud.Ethereum.Primitives;
+using Cloud.Harness;
 using Cloud.L1.Contracts;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Messages;

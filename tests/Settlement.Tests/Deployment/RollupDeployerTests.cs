@@ -1,4 +1,4 @@
-using Cloud.Deployment.Provisioning;
+using Cloud.Harness;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;

@@ -1,5 +1,5 @@
-using Cloud.Deployment.Provisioning;
 using Cloud.Ethereum.Primitives;
+using Cloud.Harness;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;

@@ -115,7 +115,7 @@ public sealed class PartsTests
             Assert.Equal(ahead.AsEnumerable(), PostedBlobs.AheadOf(new L1TransactionData(default, input, own), all)!.Value);
         }
 
-        Assert.Empty(PostedBlobs.AheadOf(new L1TransactionData(default, default, own), CheckpointRecord.HashOfBlobs(own.AsSpan()))!.Value);
+        Assert.Empty(PostedBlobs.AheadOf(new(default, default, own), CheckpointRecord.HashOfBlobs(own.AsSpan()))!.Value);
         Random random = new(1);
         for (int i = 0; i < 2_000; i++)
         {

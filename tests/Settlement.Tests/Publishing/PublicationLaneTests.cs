@@ -492,26 +492,6 @@ public sealed class PublicationLaneTests
         }
     }
 
-    [Fact]
-    public void Settings_outside_their_range_are_named()
-    {
-        Assert.Empty(Policy.Check());
-        (string Setting, PublishingPolicy Policy)[] cases =
-        [
-            ("MaxInFlight", Policy with { MaxInFlight = 17 }),
-            ("MinTip", Policy with { MaxTip = UInt256.One }),
-            ("MaxFeeCap", Policy with { MaxFeeCap = UInt256.One }),
-            ("MaxBlobFeeCap", Policy with { MaxBlobFeeCap = UInt256.One }),
-            ("RetryBlocks", Policy with { RetryBlocks = 0 }),
-            ("LostBlocks", Policy with { LostBlocks = 0 }),
-            ("L1BlockTime", Policy with { L1BlockTime = 0 }),
-        ];
-        foreach ((string setting, PublishingPolicy policy) in cases)
-        {
-            Assert.StartsWith(setting, Assert.Single(policy.Check()), StringComparison.Ordinal);
-        }
-    }
-
     private static LaneState Empty => LaneState.Empty(default);
 
     private static LaneDecision Decide(LaneState state, LaneView view) => PublicationLane.Decide(state, view, Policy);

@@ -299,7 +299,7 @@ public sealed class LogArchiveTests : IDisposable
         {
             for (bool hasMore = true; hasMore;)
             {
-                hasMore = await _new.ReadEarlierAsync(_archive, Cancel);
+                hasMore = await _new.ReadEarlierAsync(_archive, null, Cancel);
             }
 
             return null;

@@ -95,7 +95,7 @@ public sealed class OriginSearchTests
         using (StoredWatcher late = Open("4", blocks[4].Posted))
         using (StoredWatcher early = Open("whole", null))
         {
-            Assert.False(await late.ReadEarlierAsync(null, Cancel));
+            Assert.False(await late.ReadEarlierAsync(null, null, Cancel));
             for (ulong number = 1; number <= 4; number++)
             {
                 (CheckpointTrace expected, CheckpointTrace found) =
@@ -113,7 +113,7 @@ public sealed class OriginSearchTests
             bool result;
             do
             {
-                result = await watcher.ReadEarlierAsync(null, Cancel);
+                result = await watcher.ReadEarlierAsync(null, null, Cancel);
             }
             while (result);
             return result;
