@@ -63,8 +63,8 @@ internal sealed class ProvingAlarms(AlarmRegistry alarms)
         NodeAlarms.L1DutiesFailed,
         missed is null
             ? null
-            : Invariant($"The withdrawals up to checkpoint {missed} wait, because the node cannot prove its state ")
-                + "to the portal: over 250,000 accounts have changed since, or the history no longer has it.",
+            : Invariant($"The withdrawals up to checkpoint {missed} may wait, because the node cannot prove its ")
+                + "state to the portal: over 250,000 accounts have changed since, or the history no longer has it.",
         "missed-output",
         "The output of a later proof has these withdrawals too. If this recurs, the proofs are too far behind the "
             + "chain: check the provers, and lower Silo:MaxPostDelay.");

@@ -174,8 +174,8 @@ public sealed partial class L1Duties : HostedDuties
             LogOutput(number, outcome.GetType().Name);
         }
 
-        // Also off duty, so that the next proof ends the alarm.
-        _proving.ObserveOutput(_outputs?.FindMissed(view));
+        // Off duty nothing ticks, so the alarm is left to the process that has the duty.
+        _proving.ObserveOutput(_isDuty() ? _outputs?.FindMissed(view) : null);
     }
 
     private async Task CollectAsync(WatcherView view, CancellationToken cancellationToken)

@@ -94,7 +94,7 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
 
         part = LogPartCheck.FindFault(part, stayed, origin, parents) is { } fault
             ? throw Refusal(fault)
-            : part with { Postings = [.. part.Postings, .. PostingRecord.AllIn(part.Transactions, stayed)] };
+            : part with { Postings = [.. part.Postings, .. PostingRecord.AllIn(part.Transactions, part.Checkpoints)] };
         return Store(part, stayed, gap);
 
         L1Exception Refusal(string what) => new(new L1Failure.Unavailable(

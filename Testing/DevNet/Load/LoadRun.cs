@@ -2,6 +2,7 @@ using Cloud.Ethereum.Primitives;
 using Cloud.Ethereum.Transactions;
 using Cloud.L1.JsonRpc;
 using Cloud.Replica.Statuses;
+using Cloud.Silo;
 using Cloud.Silo.Hosting;
 using Cloud.Traffic;
 

@@ -155,7 +155,7 @@ public sealed class AlarmRulesTests
         proving.ObserveOutput(7);
         Alarm alarm = Assert.Single(_alarms.Active);
         Assert.Equal("l1-duties-failed", alarm.Kind.Name);
-        Assert.StartsWith("The withdrawals up to checkpoint 7 wait", alarm.Cause, StringComparison.Ordinal);
+        Assert.StartsWith("The withdrawals up to checkpoint 7 may wait", alarm.Cause, StringComparison.Ordinal);
         Assert.Contains("a later proof", alarm.Remedy, StringComparison.Ordinal);
         proving.ObserveOutput(null);
         Assert.Empty(Active);

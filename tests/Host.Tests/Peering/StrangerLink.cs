@@ -57,7 +57,7 @@ internal sealed class StrangerLink(CancellationToken token) : IDisposable
         }
     }
 
-    internal Task GossipAsync(object item, int times = 1) =>
+    internal Task GossipAsync(IMessage item, int times = 1) =>
         SendAsync(new PeerFrame(FrameKind.Gossip, [], [.. Enumerable.Repeat(GossipItem.Of(item).Encode(), times)]));
 
     private Task SendAsync(PeerFrame frame) =>

@@ -254,7 +254,7 @@ internal sealed class ProvingScene : IDisposable
         Follower follower = new(
             watcher,
             replica is null ? new FollowerDisk(world, following, bookmarks) : new SharedState(replica, bookmarks),
-            new CheckpointReader(watcher.Client, blobs, Rollup.Domains, EpochSlots),
+            new CheckpointReader(watcher, blobs, Rollup.Domains, EpochSlots),
             Chain.Rules,
             new ChunkVerifier(new SenderCache(), _time, 1),
             following,

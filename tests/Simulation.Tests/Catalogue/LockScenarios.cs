@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Publishing;
-using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
