@@ -181,7 +181,7 @@ public sealed class MigrationTests : IDisposable
 
         new FolderMigration(_folder).Run();
 
-        using RecordStore store = RecordStore.Open(watcher, new LmdbOptions { Format = "preconf-cloud watcher 2" });
+        using RecordStore store = RecordStore.Open(watcher, new LmdbOptions { Format = "preconf-cloud watcher 3" });
         StoredInbox stored = new(store);
         Inbox inbox = Inbox.Empty.Add(first).Add(second);
         Assert.Equal([(first, inbox.HashAt(1)), (second, inbox.InHash)], [stored.Read(1), stored.Read(2)]);
