@@ -1,4 +1,5 @@
 using Cloud.Testing.Load;
+using Cloud.Tests;
 
 namespace Cloud.Testing.Tests;
 
@@ -13,8 +14,8 @@ public sealed class LoadRunTests
     {
         using CancellationTokenSource limit = new(TimeSpan.FromMinutes(10));
         CancellationToken cancel = limit.Token;
-        await using PreconfCloud cloud =
-            await PreconfCloud.StartAsync(new PreconfCloudOptions { Accounts = LoadOptions.FundedAccounts }, cancel);
+        PreconfCloudOptions options = new() { Plan = Realistic.ShortPlan, Accounts = LoadOptions.FundedAccounts };
+        await using PreconfCloud cloud = await PreconfCloud.StartAsync(options, cancel);
         await cloud.L1!.RunAsync(TimeSpan.Zero, cancel);
         while (cloud.Replica.RunAhead!.FindStop() is null)
         {

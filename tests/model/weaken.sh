@@ -24,8 +24,11 @@ begin() {
     Slashable) search="$1.MemberSearch.Run()" ;;
   esac
   mkdir "$work/$1"
-  cp "$root"/Core/Protocol/Voting/*.cs "$root"/tests/Protocol.Tests/Voting/*.cs "$work/$1"
-  rm "$work/$1"/*Tests.cs
+
+  # No other assembly can derive from the closed type of the messages, so it is copied too. No search decodes one.
+  cp "$root"/Core/Protocol/{Voting/*,Messages/VotingMessage}.cs "$root"/tests/Protocol.Tests/Voting/*.cs "$work/$1"
+  rm "$work/$1"/{*Tests,VotingMessages}.cs
+  sed -i '1i using Cloud.Protocol.Messages;' "$work/$1/VotingMessage.cs"
   sed -i -E "/^using Cloud\.Protocol\.Voting;/d; s/^namespace .*/namespace $1;/" "$work/$1"/*.cs
   echo "Expect(\"$1\", \"$2\", $search?.ToString());" >>"$work/Program.cs"
 }
