@@ -19,7 +19,9 @@ export TMPDIR TIMEFORMAT='%0R s, %0U + %0S s of CPU'
 # run NAME COMMAND...
 run() {
   local name=$1 log=$TMPDIR/$1.log
-  port=$((port + 100)) # Each has ports of its own, so that several can run at once.
+
+  # Each has ports of its own, so that several can run at once. A cluster uses three ranges of 100.
+  [[ " $* " != *" --port "* ]] || port=$((port + 300))
   [ "$chosen" != " --list " ] || echo "$name"
   [[ $chosen == "  " || $chosen == *" $name "* ]] || return 0
   printf '%s: ' "$name"
