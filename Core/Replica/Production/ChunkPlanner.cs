@@ -49,7 +49,8 @@ internal sealed class ChunkPlanner(
             return (new BuildOutcome.ParentUnavailable(request.Parent), null);
         }
 
-        PendingSession? session = pending.Find(request.Slot, request.Index) is { } open && open.ParentHash == request.Parent ? open : null;
+        PendingSession? session =
+            pending.Find(request.Slot, request.Index) is { } open && open.ParentHash == request.Parent ? open : null;
         PendingBlock? emitted = session?.Block;
         Flashblock? unsigned = FindIntended(request, emitted);
         FlashblockPayload? intended = unsigned?.Payload;
@@ -82,7 +83,8 @@ internal sealed class ChunkPlanner(
         DateTimeOffset earliest = request.Deadline - timetable.Consensus.Timing.Chunk;
         DateTimeOffset begun = emitted is null
             ? now
-            : DateTimeOffset.FromUnixTimeMilliseconds((long)emitted.Flashblocks[0].Payload.EmittedAt) - timetable.Budgets.FlashblockInterval;
+            : DateTimeOffset.FromUnixTimeMilliseconds((long)emitted.Flashblocks[0].Payload.EmittedAt)
+                - timetable.Budgets.FlashblockInterval;
         ChunkPlan chunk = new()
         {
             Parent = parent.State,
@@ -108,7 +110,8 @@ internal sealed class ChunkPlanner(
             for (int i = 0; i < emitted.Flashblocks.Length; i++)
             {
                 FlashblockPayload payload = emitted.Flashblocks[i].Payload;
-                before.Add(new EmittedFlashblock([.. emitted.Transactions.AsSpan(from..emitted.Counts[i])], payload.Diff.BlockHash, payload.IsLast));
+                before.Add(new EmittedFlashblock(
+                    [.. emitted.Transactions.AsSpan(from..emitted.Counts[i])], payload.Diff.BlockHash, payload.IsLast));
                 from = emitted.Counts[i];
             }
         }
@@ -119,7 +122,8 @@ internal sealed class ChunkPlanner(
         }
 
         chunk = order?.Apply(chunk, request.Slot, before) ?? chunk;
-        return (null, new BuildPlan(chunk, before.ToImmutable(), intended, emitted?.Flashblocks[^1].Payload.Hash ?? default, used, inHash, first));
+        Hash256 previous = emitted?.Flashblocks[^1].Payload.Hash ?? default;
+        return (null, new BuildPlan(chunk, before.ToImmutable(), intended, previous, used, inHash, first));
     }
 
     /// <summary>The chunk under construction on the head, as it is if it ends at its newest flashblock.</summary>
@@ -150,20 +154,24 @@ internal sealed class ChunkPlanner(
         return spacing > TimeSpan.Zero && spacing < least ? least : spacing;
     }
 
-    /// <summary>The flashblock that was about to be signed after those that were shown, when the process ended.</summary>
+    /// <summary>The flashblock after the published ones that was about to be signed at a crash.</summary>
     private Flashblock? FindIntended(BuildRequest request, PendingBlock? emitted) =>
         intents.Find(request.Slot, request.Index, request.Producer) is { Payload: var intended } unsigned
             && intended.Index == (uint)(emitted?.Flashblocks.Length ?? 0)
-            && (emitted is null ? intended.Base?.ParentHash == request.Parent : intended.Previous == emitted.Flashblocks[^1].Payload.Hash)
+            && (emitted is null
+                ? intended.Base?.ParentHash == request.Parent
+                : intended.Previous == emitted.Flashblocks[^1].Payload.Hash)
                 ? unsigned
                 : null;
 
     private static ImmutableArray<Transaction> TransactionsOf(FlashblockPayload own) =>
-        [.. own.Diff.Transactions.Select(raw => Transaction.Decode(raw.Span, PendingChunks.BodyRules) is TransactionDecoding.Decoded decoded
-            ? decoded.Transaction
-            : throw new InvalidOperationException("A local flashblock has an undecodable transaction."))];
+    [
+        .. own.Diff.Transactions.Select(static raw =>
+            (Transaction.Decode(raw.Span, PendingChunks.BodyRules) as TransactionDecoding.Decoded)?.Transaction
+            ?? throw new InvalidOperationException("A local flashblock has an undecodable transaction.")),
+    ];
 
-    /// <summary>What a chunk begins with, and the running hash that it names; null where that has to be waited for.</summary>
+    /// <summary>The deposits that a chunk begins with, and their running hash; null while they are unknown.</summary>
     private (ImmutableArray<Transaction> Deposits, Hash256 InHash)? ChooseDeposits(
         BuildRequest request, ParentState parent, PendingSession? emitted, ImmutableArray<Transaction> transactions)
     {
@@ -194,5 +202,10 @@ internal sealed class ChunkPlanner(
 /// <param name="InHash">The running hash of the inbox that the chunk names.</param>
 /// <param name="Begun">The slot that the chunk begins; null for a later chunk.</param>
 internal sealed record BuildPlan(
-    ChunkPlan Chunk, ImmutableArray<EmittedFlashblock> Emitted, FlashblockPayload? Intended, Hash256 Previous, ChunkLimits UsedBelow, Hash256 InHash,
+    ChunkPlan Chunk,
+    ImmutableArray<EmittedFlashblock> Emitted,
+    FlashblockPayload? Intended,
+    Hash256 Previous,
+    ChunkLimits UsedBelow,
+    Hash256 InHash,
     OwnSlot? Begun);
