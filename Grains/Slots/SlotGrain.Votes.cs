@@ -42,7 +42,7 @@ internal sealed partial class SlotGrain
         return _stored?.SignOff;
     }
 
-    // Signatures are checked in the grain's turn. A round has about 50 µs for each member, and only this slot waits.
+    // Signatures are checked in the grain's turn, which spares a round two changes of queue. Only this slot waits.
     private async Task CountAsync(SlotTally tally, VotingMessage[] messages, CheckpointHeader? closed)
     {
         DateTimeOffset now = Now;
